@@ -10,7 +10,7 @@ namespace Predastore.Actors.DiskCopies;
 internal sealed record DataDisk(uint Id, string Directory, Guid Uuid);
 
 /// <summary>
-/// The metadata copies on one data disk. Each disk operation runs on its own thread, so that a hung disk does not block the
+/// The metadata copies on one data disk. Each operation runs on the queue of that disk, so a hung disk does not block the
 /// others. After a failure the disk is scanned again before the next write. One round of the <see cref="DiskCopyWorker"/>, one
 /// <see cref="SnapshotCopier"/> and one scrub may use it concurrently.
 /// </summary>
@@ -32,6 +32,8 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     private volatile bool _isScanned;
 
     public DataDisk Disk => disk;
+
+    public DiskQueue Queue { get; } = DiskQueue.Of(disk.Directory);
 
     public ImmutableList<ManagedCopy> Copies => _copies;
 
@@ -131,7 +133,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     /// <summary>Writes part of a snapshot, unless that would use up the space that the journal and deletions need.</summary>
     public async Task<bool> WriteSnapshotAsync(int bytes, Action write, CancellationToken cancel)
     {
-        Task<bool> call = DiskThread.Start(() =>
+        Task<bool> call = Queue.Call(() =>
         {
             SpaceBudget budget = Budget = SpaceBudget.Of(services.Disk, disk.Directory);
             if (!budget.Allows(SpaceUse.Maintenance, bytes))
@@ -202,7 +204,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
         if (!_call.IsCompleted)
             return;
         _calledAt = services.Time.GetTimestamp();
-        _call = DiskThread.Start(() =>
+        _call = Queue.Call(() =>
         {
             try
             {
@@ -216,10 +218,8 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
                 Close();
                 Fail(error);
             }
-
-            return true;
         });
-        await _call.WaitAsync(DiskThread.AnswerMax, services.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _call.WaitAsync(DiskDeadlines.Look, services.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
     }
 

@@ -23,7 +23,7 @@ internal sealed class StateRepair(CopyServices services, IOrderedKvFactory datab
     {
         try
         {
-            return DiskThread.Start(() => StoredCopy.On(services.Disk, disk)).WaitAsync(CopyDisk.HangTimeout)
+            return DiskQueue.Of(disk).Call(() => StoredCopy.On(services.Disk, disk)).WaitAsync(DiskDeadlines.Hung)
                 .GetAwaiter().GetResult();
         }
         catch (Exception error) when (error is IOException or TimeoutException)

@@ -41,7 +41,7 @@ public sealed class SurvivingJournal
         {
             foreach (string name in disk.List(source).Where(name => File.Exists(Path.Combine(source, name))))
                 File.Copy(Path.Combine(source, name), Path.Combine(scratch, name));
-            DiskIdentity? identity = DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, directory));
+            DiskIdentity? identity = DiskQueue.Of(directory).AnswerOr(null, () => IdentityFile.TryRead(disk, directory));
             return new SurvivingJournal(directory, identity?.Incarnation, new JournalRemains(scratch, null));
         }
         finally

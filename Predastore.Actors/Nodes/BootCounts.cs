@@ -53,7 +53,7 @@ internal sealed class BootCounts(
             || registrar.IsRemoved(storageId))
             return null;
         Task nextCommit = open.Store.NextCommit;
-        DiskIdentity? counted = await DiskThread.Start(CountIfDue).WaitAsync(round.Cancel).ConfigureAwait(false);
+        DiskIdentity? counted = await DiskQueue.Of(folder).Call(CountIfDue).WaitAsync(round.Cancel).ConfigureAwait(false);
         if (counted is not null)
             await registrar.RegisterAsync(counted, folder, empty: false, replaces: false, round.Cancel).ConfigureAwait(false);
         return last;

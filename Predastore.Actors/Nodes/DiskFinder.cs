@@ -9,8 +9,6 @@ namespace Predastore.Actors.Nodes;
 /// </summary>
 internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary<uint, DiskPath> paths)
 {
-    // The last look into each folder. One that hangs is not repeated, because each would keep a thread.
-    private readonly Dictionary<string, Task<uint?>> _looks = [];
     private readonly ConcurrentDictionary<string, uint> _users = [];
 
     /// <summary>
@@ -39,7 +37,7 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
     }
 
     private static Task SettleAsync(Task looks, CancellationToken cancel)
-        => Task.WhenAny(looks.WaitAsync(DiskThread.AnswerMax, cancel));
+        => Task.WhenAny(looks.WaitAsync(DiskDeadlines.Look, cancel));
 
     private async Task<uint?> TryFindAsync(uint storageId, CancellationToken cancel)
     {
@@ -78,28 +76,9 @@ internal sealed class DiskFinder(IDisk disk, Guid clusterId, IReadOnlyDictionary
         return held.ContainsKey(path) ? path : null;
     }
 
-    private Task<uint?> Look(string folder)
-    {
-        lock (_looks)
-        {
-            return _looks.GetValueOrDefault(folder) is { IsCompleted: false } running
-                ? running
-                : _looks[folder] = DiskThread.Start(() => StorageIn(folder));
-        }
-    }
-
-    private uint? StorageIn(string folder)
-    {
-        try
-        {
-            return StorageIdentity.TryRead(disk, folder) is { Kind: IdentityKind.Storage } found && found.ClusterId == clusterId
-                ? found.Number
-                : null;
-        }
-        catch (IOException)
-        {
-            // The storage id that gets this folder reports the error.
-            return null;
-        }
-    }
+    // The storage id that gets a folder reports its errors.
+    private Task<uint?> Look(string folder) => DiskQueue.Of(folder).Share(this, () =>
+        StorageIdentity.TryRead(disk, folder) is { Kind: IdentityKind.Storage } found && found.ClusterId == clusterId
+            ? found.Number
+            : (uint?)null);
 }

@@ -80,11 +80,8 @@ internal sealed class DiskHealthCheck
     {
         disk.Health.CanBeSpared = _parts.Cluster.Current is { Geometry.M: > 0 } cluster
             && cluster.Spread.AllowsUpload(cluster.Ring.Nodes.Keys.Where(other => other != id && _parts.TakesWrites(other)));
-        if (disk.Health.Tick() && disk.Probe.IsCompleted)
-        {
-            disk.Probe = Task.Factory.StartNew(
-                () => Probe(disk), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
+        if (disk.Health.Tick())
+            _ = disk.Queue.Share(disk.Health, () => Probe(disk));
 
         DiskFailure? failure = disk.Health.Failure;
         if (failure != disk.LoggedFailure || (failure is not null && _ticks % AnnounceTicks == 0))

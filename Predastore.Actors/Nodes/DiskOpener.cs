@@ -49,7 +49,7 @@ internal sealed class DiskOpener(
     {
         uint id = tries.StorageId;
         string[] others = [.. Paths.Values.Where(other => other != path).Select(other => other.Folder)];
-        (string? sure, bool isEmpty) = await DiskThread.Start(() =>
+        (string? sure, bool isEmpty) = await DiskQueue.Of(path.Folder).Call(() =>
         (
             vanished is not null && !HasSegments() && !_places.IsMountedAgain(path.Id, path.Folder, others)
                 ? vanished
@@ -69,8 +69,8 @@ internal sealed class DiskOpener(
             return null;
 
         // Only these checks look at the other disks, and one of them may hang.
-        return await DiskThread.Start(() => WhyAlias() ?? _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id))
-            .ConfigureAwait(false);
+        return await DiskQueue.Of(path.Folder)
+            .Call(() => WhyAlias() ?? _places.WhyLikelyUnmounted(path.Id, path.Folder, others, id)).ConfigureAwait(false);
 
         string? WhyAlias() => DirectoryIdentity.Of(path.Folder) is { } own
             && Array.Find(others, other => DirectoryIdentity.Of(other) == own) is { } alias
@@ -90,7 +90,8 @@ internal sealed class DiskOpener(
         Guid clusterId, uint storageId, DiskPath path, bool replaces, Registrar registrar, CancellationToken cancel)
     {
         string folder = path.Folder;
-        (DiskIdentity identity, bool empty) = await DiskThread.Start(
+        var queue = DiskQueue.Of(folder);
+        (DiskIdentity identity, bool empty) = await queue.Call(
             () => (Identify(clusterId, storageId, folder), _places.IsEmpty(folder))).ConfigureAwait(false);
         try
         {
@@ -114,7 +115,7 @@ internal sealed class DiskOpener(
 
         var monitor = new DiskMonitor(metrics.For(storageId), new DiskThreads(storageId, TimeProvider.System));
         monitors.Attach(folder, monitor);
-        OpenDisk opened = await DiskThread.Start(() => new OpenDisk(Open(identity, folder, monitor.Health), monitor.Threads)
+        OpenDisk opened = await queue.Call(() => new OpenDisk(Open(identity, folder, monitor.Health), monitor.Threads)
         {
             Folder = folder,
             Uuid = identity.DiskUuid,

@@ -53,7 +53,7 @@ public sealed class DiskPlaces(IDisk disk, string? nodeFolder, Func<MountTable> 
         MountTable table = mounts();
         if (!IsEmpty(folder) || NoteOf(storageId, folder) is not null || table.PlaceOf(folder) is not { } place)
             return null;
-        string[] used = [.. all.Where(other => DiskThread.AnswerOr(false, () => !IsEmpty(other)))];
+        string[] used = [.. all.Where(other => DiskQueue.Of(other).AnswerOr(false, () => !IsEmpty(other)))];
         return place.Inner != "/" && used.Length > 0 && used.All(other => IsMountedOn(place, table.PlaceOf(other)))
             ? Advice(wanted ?? storageId,
                 $"{folder} is empty and has no file system of its own, unlike the other disks of this node")

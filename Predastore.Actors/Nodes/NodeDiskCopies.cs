@@ -131,12 +131,7 @@ internal sealed class NodeDiskCopies : IStateCopy, IDisposable
             ? scrub.BeganMs == last.BeganMs || !last.Read.IsCompleted
             : !scrub.Running && scrub.BeganMs < _startedMs))
             return;
-        Task read = DiskThread.Start(() =>
-        {
-            disk.Scrub(_stopping);
-            return true;
-        });
-        _scrubbed[disk.Disk.Id] = (scrub.BeganMs, read);
+        _scrubbed[disk.Disk.Id] = (scrub.BeganMs, disk.Queue.Call(() => disk.Scrub(_stopping)));
     }
 
     // A copy that stays behind must neither hold up the journal nor prevent a stop.

@@ -127,7 +127,7 @@ internal sealed partial class NodeDisks
         try
         {
             await disk.StopAsync(stopping).ConfigureAwait(false);
-            disk.Store.Dispose();
+            await disk.Queue.Call(disk.Store.Dispose).ConfigureAwait(false);
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
@@ -139,9 +139,9 @@ internal sealed partial class NodeDisks
         {
             string? gone = trouble.Vanished
                 ? trouble.Why
-                : await DiskThread.Start(() => opener.WhyGone(disk)).ConfigureAwait(false);
+                : await disk.Queue.Call(() => opener.WhyGone(disk)).ConfigureAwait(false);
             return gone is null
-                ? await DiskThread.Start(() => opener.OpenAnew(disk, trouble)).ConfigureAwait(false)
+                ? await disk.Queue.Call(() => opener.OpenAnew(disk, trouble)).ConfigureAwait(false)
                 : await JoinAsync(tries, renews, Vanished(gone)).ConfigureAwait(false);
         }).ConfigureAwait(false);
 

@@ -83,7 +83,7 @@ internal sealed partial class NodeDisks(
         Task[] ends;
         lock (_opened)
         {
-            ends = [.. _aside, .. _opened.Values.Select(disk => Task.Run(disk.Store.Dispose, CancellationToken.None))];
+            ends = [.. _aside, .. _opened.Values.Select(disk => disk.Queue.Call(disk.Store.Dispose))];
             _opened.Clear();
         }
 

@@ -50,12 +50,9 @@ internal sealed class NodeLatency(NodePeers peers, NodeDisks disks, IDisk files,
 
     public uint[] Disks() => [.. disks.Stores().Select(disk => disk.Id)];
 
-    public Task ProbeDiskAsync(uint storageId) => DiskThread.Start(() =>
-    {
-        string directory = disks.FolderOf(storageId) ?? throw new IOException($"disk {storageId} is offline");
-        DiskProbe.Run(files, directory, readsBack: false);
-        return true;
-    });
+    public Task ProbeDiskAsync(uint storageId) => disks.FolderOf(storageId) is { } directory
+        ? DiskQueue.Of(directory).Call(() => DiskProbe.Run(files, directory, readsBack: false))
+        : Task.FromException(new IOException($"disk {storageId} is offline"));
 
     public async Task<LatencyReport> ProbeNodeAsync(uint node, LatencyReport report, CancellationToken cancel)
     {

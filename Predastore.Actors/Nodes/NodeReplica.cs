@@ -212,7 +212,7 @@ internal sealed class NodeReplica : IDisposable
         return _sharedDisk is null ? FileSystemOf(disk) == FileSystemOf(Raft.Settings.DataPath) : _sharedDisk == disk;
 
         string FileSystemOf(string directory) => _fileSystems.GetOrAdd(
-            directory, static path => DiskThread.AnswerOr("", () => MountTable.Read().FileSystemOf(path)));
+            directory, static path => DiskQueue.Of(path).AnswerOr("", () => MountTable.Read().FileSystemOf(path)));
     }
 
     /// <summary>Adds the replica's actors to an actor system that is being built.</summary>

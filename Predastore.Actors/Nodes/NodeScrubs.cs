@@ -19,6 +19,7 @@ public sealed class NodeScrubs
     private readonly NodePeers _peers;
     private readonly ILogger _log;
     private readonly Dictionary<uint, ScrubWork> _scrubs = [];
+    private readonly Dictionary<uint, DiskQueue> _queues = [];
     private readonly HashSet<uint> _rebuilt = [];
 
     internal NodeScrubs(IDisk disk, MaintenanceParts maintenance, NodePeers peers, ILogger log)
@@ -59,8 +60,8 @@ public sealed class NodeScrubs
     {
         lock (_scrubs)
         {
-            if (_scrubs.GetValueOrDefault(storageId) is { State.Urgent: false } scrub)
-                _ = BeginAsync(scrub);
+            if (_scrubs.GetValueOrDefault(storageId) is { State.Urgent: false })
+                _ = BeginAsync(storageId);
         }
     }
 
@@ -83,6 +84,7 @@ public sealed class NodeScrubs
             // A rebuilt index trusts the extent headers, so verify every fragment now.
             if (_rebuilt.Contains(storageId))
                 scrub.BeginNow();
+            _queues[storageId] = DiskQueue.Of(folder);
             return _scrubs[storageId] = scrub;
         }
     }
@@ -106,25 +108,16 @@ public sealed class NodeScrubs
     }
 
     // It saves its position, and the disk may hang.
-    private static Task<bool> BeginAsync(ScrubWork scrub) => DiskThread.Start(() =>
-    {
-        scrub.BeginNow();
-        return true;
-    });
+    private Task BeginAsync(uint storageId) => _queues[storageId].Call(_scrubs[storageId].BeginNow);
 
     private ScrubReply BeginHere(ScrubRequest request)
     {
         var reply = new ScrubReply();
-        List<Task> beginning = [];
+        Task[] beginning;
         lock (_scrubs)
         {
-            foreach ((uint id, ScrubWork scrub) in _scrubs)
-            {
-                if (request.StorageIds.Count > 0 && !request.StorageIds.Contains(id))
-                    continue;
-                beginning.Add(BeginAsync(scrub));
-                reply.StorageIds.Add(id);
-            }
+            reply.StorageIds.AddRange(_scrubs.Keys.Where(id => request.StorageIds.Count == 0 || request.StorageIds.Contains(id)));
+            beginning = [.. reply.StorageIds.Select(BeginAsync)];
         }
 
         Task.WhenAll(beginning).Wait(NodePeers.Timeout / 2);

@@ -10,8 +10,9 @@ namespace Predastore.Actors.Nodes;
 /// <summary>Asks all nodes what takes space in their directories, and answers for this one. Thread-safe.</summary>
 public sealed class NodeSpace
 {
-    private readonly SharedMeasurements<DirectoryReport> _directories = new(TimeProvider.System);
-    private readonly SharedMeasurements<GarbageSize> _garbage = new(TimeProvider.System);
+    // Other nodes wait two seconds for the whole response.
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(1);
+
     private readonly DirectorySurvey _survey;
     private readonly NodeDisks _disks;
     private readonly NodeReplica? _replica;
@@ -39,7 +40,8 @@ public sealed class NodeSpace
     private async Task<SpaceReport> OwnAsync()
     {
         Task<GarbageSize?> garbage = _replica is { Leads: true, Answers: true } leader
-            ? _garbage.TakeAsync("", () => leader.Machine.Answer(new Query { MeasureGarbage = new() }).GarbageSize)
+            ? DiskQueue.Of(leader.Raft.Settings.DataPath)
+                .Share(this, () => leader.Machine.Answer(new Query { MeasureGarbage = new() }).GarbageSize, WaitMax)
             : Task.FromResult<GarbageSize?>(null);
         DirectoryReport?[] directories = await Task.WhenAll(Measure()).ConfigureAwait(false);
         return new() { Directories = { directories.OfType<DirectoryReport>() }, Garbage = await garbage.ConfigureAwait(false) };
@@ -49,12 +51,12 @@ public sealed class NodeSpace
     {
         foreach ((uint id, OpenDisk disk) in _disks.Open().Where(disk => disk.Value.Failure is null))
         {
-            yield return _directories.TakeAsync(disk.Folder, () => _survey.OfDisk(id, disk.Folder, disk.Store.Stats()));
+            yield return disk.Queue.Share(_survey, () => _survey.OfDisk(id, disk.Folder, disk.Store.Stats()), WaitMax);
             if (disk.Store.ExternalIndex is { } index)
-                yield return _directories.TakeAsync(index, () => _survey.OfMetadata(index, isReplica: false));
+                yield return DiskQueue.Of(index).Share(_survey, () => _survey.OfMetadata(index, isReplica: false), WaitMax);
         }
 
         if (_replica?.Raft.Settings.DataPath is { } replica)
-            yield return _directories.TakeAsync(replica, () => _survey.OfMetadata(replica, isReplica: true));
+            yield return DiskQueue.Of(replica).Share(_survey, () => _survey.OfMetadata(replica, isReplica: true), WaitMax);
     }
 }

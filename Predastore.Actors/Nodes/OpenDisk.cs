@@ -7,8 +7,11 @@ namespace Predastore.Actors.Nodes;
 /// <summary>A disk that is open, and its actors. For one caller at a time.</summary>
 internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
 {
+    // The status and the metrics must respond when they are needed most.
+    private static readonly TimeSpan StatsWaitMax = TimeSpan.FromMilliseconds(100);
+
     private readonly List<IActorRef> _actors = [];
-    private readonly LatestAnswer<StoreStats> _stats = new(threads.Upkeep, store.Stats);
+    private volatile StoreStats _stats = store.Stats();
 
     /// <summary>What is open.</summary>
     public SegmentStore Store => store;
@@ -17,8 +20,8 @@ internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
 
     public DiskHealth Health => store.Health;
 
-    /// <summary>The last probe of its health. One that hangs is not repeated.</summary>
-    public Task Probe { get; set; } = Task.CompletedTask;
+    /// <summary>Runs its calls that are no shard I/O.</summary>
+    public DiskQueue Queue => DiskQueue.Of(Folder);
 
     /// <summary>What the log last said about its health.</summary>
     public DiskFailure? LoggedFailure { get; set; }
@@ -43,7 +46,8 @@ internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
     /// <summary>Its figures, or the last known ones while it hangs. Any thread may call this.</summary>
     public StoreStats Stats()
     {
-        StoreStats stats = _stats.Get();
+        threads.Upkeep.Share(this, () => _stats = store.Stats(), StatsWaitMax).Wait(StatsWaitMax);
+        StoreStats stats = _stats;
         return stats with { Failure = Failure, Space = store.FailedForSpace ? SpaceState.Full : stats.Space };
     }
 

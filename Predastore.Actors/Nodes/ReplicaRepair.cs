@@ -45,6 +45,8 @@ internal sealed partial class ReplicaRepair(
 
     private RaftReplica Raft => replica.Raft;
 
+    private DiskQueue Queue => DiskQueue.Of(Raft.Settings.DataPath);
+
     private bool IsRefused => replica.Status.Phase == RaftPhase.Refused;
 
     private uint KnownLevel => Math.Max(replica.Machine.ClusterFeatureLevel, cluster.Current?.FeatureLevel ?? 0);
@@ -197,7 +199,7 @@ internal sealed partial class ReplicaRepair(
 
     // Without one the next start would fail, while this run still serves through the other nodes.
     private bool HasWorkingDisk() => (OpenDirectories() ?? []).Any(directory => directory != settings.NodeFolder
-        && DiskThread.AnswerOr(false, () => settings.Disk.Exists(Path.Combine(directory, IdentityFile.Name))
+        && DiskQueue.Of(directory).AnswerOr(false, () => settings.Disk.Exists(Path.Combine(directory, IdentityFile.Name))
             && replica.Drive.Probe(directory) is null));
 
     private async Task ReplaceAsync(ReplicaFault fault, ReplicaSurvey survey, CancellationToken cancel)
@@ -262,11 +264,11 @@ internal sealed partial class ReplicaRepair(
     private async Task MakeRoomAsync(CancellationToken cancel)
     {
         Quarantine old = replica.Replacement.Own;
-        if (replica.Status.Members.IsVoter(Raft.Self) || OpenDirectories() is null || !DiskThread.AnswerOr(false, old.IsInTheWay))
+        if (replica.Status.Members.IsVoter(Raft.Self) || OpenDirectories() is null || !Queue.AnswerOr(false, old.IsInTheWay))
             return;
         ReplicaSurvey survey = await AskAsync(cancel).ConfigureAwait(false);
         if (survey.IsOf(Raft.Identity?.ClusterId) && MayTrim(survey))
-            await Task.Run(old.MakeRoom, cancel).WaitAsync(cancel).ConfigureAwait(false);
+            await Queue.Call(old.MakeRoom).WaitAsync(cancel).ConfigureAwait(false);
     }
 
     private Task RestartAsync()
@@ -291,7 +293,7 @@ internal sealed partial class ReplicaRepair(
     private bool HasLasted(ref long? since, bool holds, TimeSpan duration)
         => (since = holds ? since ?? time.GetTimestamp() : null) is { } from && time.GetElapsedTime(from) >= duration;
 
-    private static Task<T> OnDriveAsync<T>(Func<T> call, CancellationToken cancel) => DiskThread.Start(call).WaitAsync(cancel);
+    private Task<T> OnDriveAsync<T>(Func<T> call, CancellationToken cancel) => Queue.Call(call).WaitAsync(cancel);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The metadata replica of this node cannot be used: {Reason}. {Outlook}")]
     private static partial void LogFault(ILogger log, string reason, string outlook);

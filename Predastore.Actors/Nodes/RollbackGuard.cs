@@ -35,7 +35,7 @@ internal sealed partial class RollbackGuard(
     public async Task AdmitAsync(
         Registrar registrar, DiskIdentity identity, string directory, Func<Task<StorageRow>> register, CancellationToken cancel)
     {
-        DiskCheckpoint seen = await OnDiskAsync(FileIn(directory).Read).ConfigureAwait(false);
+        DiskCheckpoint seen = await OnDiskAsync(directory, FileIn(directory).Read).ConfigureAwait(false);
         QueryResult metadata = await registrar.ReadClusterAsync(cancel).ConfigureAwait(false);
         MetadataAge age = DiskCheckpoints.Compare(seen, identity, metadata);
         if (age == MetadataAge.Older && !settings.AcceptsOlderMetadata && !hasStarted())
@@ -65,7 +65,7 @@ internal sealed partial class RollbackGuard(
         if (WritesAt(metadata.Cluster.FeatureLevel))
         {
             DiskCheckpoint now = DiskCheckpoints.Of(metadata.Cluster.RestoredMs, metadata.Counters, row, metadata.Sessions);
-            await OnDiskAsync(() => TryWrite(directory, now)).ConfigureAwait(false);
+            await OnDiskAsync(directory, () => TryWrite(directory, now)).ConfigureAwait(false);
         }
     }
 
@@ -83,7 +83,8 @@ internal sealed partial class RollbackGuard(
                 return;
             DiskCheckpoint next = DiskCheckpoints.Of(view.RestoredMs, view.Counters, row, view.Sessions);
             if ((written is null || writtenTo != row.DiskUuid || DiskCheckpoints.Advances(written, next))
-                && await OnDiskAsync(() => TryAdvance(directory, row, next)).WaitAsync(round.Cancel).ConfigureAwait(false))
+                && await OnDiskAsync(directory, () => TryAdvance(directory, row, next)).WaitAsync(round.Cancel)
+                    .ConfigureAwait(false))
                 (written, writtenTo) = (next, row.DiskUuid);
         });
     }
@@ -102,7 +103,8 @@ internal sealed partial class RollbackGuard(
             + (seen.Origin == 0 || settings.System.Trust is null ? "" : $"{RecoveryAdvice.OneNodeOnly}. ")
             + "To discard the later changes, start once with --accept-older-metadata";
 
-    private Task<T> OnDiskAsync<T>(Func<T> call) => UsesDiskThreads ? DiskThread.Start(call) : Task.FromResult(call());
+    private Task<T> OnDiskAsync<T>(string directory, Func<T> call)
+        => UsesDiskThreads ? DiskQueue.Of(directory).Call(call) : Task.FromResult(call());
 
     private CursorFile<DiskCheckpoint> FileIn(string directory) => new(disk, directory, DiskCheckpoints.FileName);
 

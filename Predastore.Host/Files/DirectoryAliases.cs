@@ -14,8 +14,8 @@ internal static class DirectoryAliases
     public static void Refuse(IEnumerable<string> directories)
     {
         string[] paths = [.. directories.Distinct()];
-        Task<DirectoryIdentity?>[] looks = [.. paths.Select(path => DiskThread.Start(() => DirectoryIdentity.Of(path)))];
-        Task.WaitAny([Task.WhenAll(looks)], DiskThread.AnswerMax);
+        Task<DirectoryIdentity?>[] looks = [.. paths.Select(path => DiskQueue.Of(path).Call(() => DirectoryIdentity.Of(path)))];
+        Task.WaitAny([Task.WhenAll(looks)], DiskDeadlines.Look);
         Refuse(paths.Zip(looks, (path, look) => (path, look.IsCompletedSuccessfully ? look.Result : null)));
     }
 

@@ -18,8 +18,8 @@ internal static class DiskCheck
     public static async Task<NodeOptions> WithWorkingDisksAsync(NodeOptions options, Action<string> checkRoom)
     {
         Task<string?>[] looks =
-            [.. options.Storages.Select(storage => DiskThread.Start(() => WhyNot(options, storage, checkRoom)))];
-        await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskThread.AnswerMax));
+            [.. options.Storages.Select(storage => DiskQueue.Of(storage.Folder).Call(() => WhyNot(options, storage, checkRoom)))];
+        await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskDeadlines.Look));
         if (looks.Length > 0 && looks.All(look => look is { IsCompletedSuccessfully: true, Result: not null }))
             throw new StartupException($"node {options.Node} cannot find any of its disks. {await looks[0]}");
         return options with

@@ -63,5 +63,6 @@ internal static class NodeFiles
 
     private static IEnumerable<string> MinioBucketsAround(NodeOptions node)
         => node.Storages.Select(storage => storage.Folder).Append(node.Db?.Folder).Append(node.NodeFolder).OfType<string>()
-            .Select(folder => DiskThread.AnswerOr(null, () => MinioVolume.FindBucketAround(folder))).OfType<string>().Distinct();
+            .Select(folder => DiskQueue.Of(folder).AnswerOr(null, () => MinioVolume.FindBucketAround(folder)))
+            .OfType<string>().Distinct();
 }

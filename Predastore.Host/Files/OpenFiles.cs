@@ -62,7 +62,8 @@ internal static class OpenFiles
     // Every segment of a disk is open.
     private static int SegmentsMax(StorageOptions storage)
     {
-        long bytes = DiskThread.AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
+        long bytes = DiskQueue.Of(storage.Folder)
+            .AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
         var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Entry.Id, Guid.Empty).SizedFor(bytes);
         int full = 1 + (int)(bytes / options.SegmentBytesMax);
         return full <= NewSegmentsMax ? full : Math.Min(full, Segments(storage) + NewSegmentsMax);
@@ -71,7 +72,7 @@ internal static class OpenFiles
     private static int Segments(StorageOptions storage)
     {
         string folder = Path.Combine(storage.Folder, SegmentStore.SegmentsFolder);
-        return 1 + DiskThread.AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
+        return 1 + DiskQueue.Of(storage.Folder).AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
     }
 
     // What is made later lies on the disk of the nearest folder that is there.

@@ -82,8 +82,8 @@ internal sealed class NodeLauncher : INodeLauncher, IDisposable
         }
     }
 
-    private static bool BeganAlone(string replica)
-        => DiskThread.AnswerOr(false, () => ReplicaFolder.InitialOf(new FileDisk(), new RocksKvFactory(), replica).Voters is [_]);
+    private static bool BeganAlone(string replica) => DiskQueue.Of(replica)
+        .AnswerOr(false, () => ReplicaFolder.InitialOf(new FileDisk(), new RocksKvFactory(), replica).Voters is [_]);
 
     private static StartupException NotHocon(string file, Exception e) =>
         new($"{file}, named by {NodeOptionsResolver.HoconVariable}, cannot be used: {e.Message}");

@@ -185,11 +185,11 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
 
     public void Dispose() => Masters?.Dispose();
 
-    private static string[] SetAsideIn(string directory, string start)
-        => DiskThread.AnswerOr([], () => Directory.GetDirectories(directory, $"{start}{MirrorSettings.SetAsidePrefix}*"));
+    private static string[] SetAsideIn(string directory, string start) => DiskQueue.Of(directory)
+        .AnswerOr([], () => Directory.GetDirectories(directory, $"{start}{MirrorSettings.SetAsidePrefix}*"));
 
     private static bool HoldsReplica(string directory)
-        => DiskThread.AnswerOr(false, () => ReplicaRemains.IsAt(new FileDisk(), directory));
+        => DiskQueue.Of(directory).AnswerOr(false, () => ReplicaRemains.IsAt(new FileDisk(), directory));
 
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Predastore.Shards.Disk;
 
 /// <summary>A disk did not answer in time, or has too many calls waiting. That says nothing about the data on it.</summary>
@@ -11,19 +13,26 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
 {
     public const int WaitingMax = 4096;
 
-    /// <summary>How long a caller waits.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
-
-    /// <summary>If all threads have been stuck for this long, further calls fail at once instead of holding memory.</summary>
-    public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
+    // Twice the long calls that one directory can have at once, such as scrubs and mirror transfers, so short ones never wait.
+    private const int DirectoryThreadsMax = 16;
 
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(20);
 
+    // It belongs to the process, because a call that hangs outlives a node that restarts within the process.
+    private static readonly ConcurrentDictionary<string, DiskQueue> OfDirectories = [];
+
+    private readonly Dictionary<object, Task> _shared = [];
     private readonly LinkedList<Action> _waiting = [];
     private int _threads;
     private int _idle;
     private int _running;
     private long _lastBegun;
+
+    /// <summary>
+    /// The queue of a data, replica or mirror directory, for all calls except the shard I/O of <see cref="DiskThreads"/>.
+    /// </summary>
+    public static DiskQueue Of(string directory)
+        => OfDirectories.GetOrAdd(directory, static path => new DiskQueue(path, DirectoryThreadsMax, TimeProvider.System));
 
     /// <summary>Runs work that must not be dropped. The caller bounds its amount, and the work handles its own errors.</summary>
     public void Post(Action work)
@@ -32,32 +41,70 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
             Add(work);
     }
 
-    /// <summary>Starts a call. It costs no timer and wakes no other thread, unless somebody has to wait for it.</summary>
-    /// <exception cref="DiskTimeoutException">The disk is stuck.</exception>
-    public Task Start(Action call)
+    /// <summary>Posts a call that may take any time. Whatever awaits it continues on the same thread.</summary>
+    public Task<T> Call<T>(Func<T> call) => Post(new Task<T>(call));
+
+    /// <inheritdoc cref="Call{T}"/>
+    public Task Call(Action call) => Post(new Task(call));
+
+    /// <summary>The answer, or <paramref name="otherwise"/> if the disk fails or is silent.</summary>
+    public T AnswerOr<T>(T otherwise, Func<T> call)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Admit(() =>
+        try
+        {
+            return Admit(new Task<T>(call)).WaitAsync(DiskDeadlines.Look, time).GetAwaiter().GetResult();
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or TimeoutException
+            or DiskTimeoutException)
+        {
+            return otherwise;
+        }
+    }
+
+    /// <summary>Posts a call, or joins the one with the same key. So a repeated call holds one thread of a hung disk.</summary>
+    /// <param name="key">Names the call.</param>
+    /// <param name="call">If it throws, the answer is the default value.</param>
+    /// <param name="waitMax">So it is once the call is this old, and later callers then do not wait at all.</param>
+    public Task<T?> Share<T>(object key, Func<T> call, TimeSpan? waitMax = null)
+    {
+        lock (_shared)
+            return (Task<T?>)(_shared.GetValueOrDefault(key) ?? (_shared[key] = OrDefaultAsync(Call(Once))));
+
+        T Once()
         {
             try
             {
-                call();
-                done.SetResult();
+                return call();
             }
-            catch (Exception error)
+            finally
             {
-                done.SetException(error);
-
-                // A caller that has given up never looks at the error.
-                _ = done.Task.Exception;
+                lock (_shared)
+                    _shared.Remove(key);
             }
-        });
-        return done.Task;
+        }
+
+        async Task<T?> OrDefaultAsync(Task<T> running)
+        {
+            Task bounded = running.WaitAsync(waitMax ?? Timeout.InfiniteTimeSpan, time);
+            await bounded.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return running.IsCompletedSuccessfully ? await running.ConfigureAwait(false) : default;
+        }
     }
+
+    /// <summary>The same for a call without an answer.</summary>
+    public Task Share(object key, Action call) => Share(key, () =>
+    {
+        call();
+        return true;
+    });
+
+    /// <summary>Starts a call. It costs no timer and wakes no other thread, unless somebody has to wait for it.</summary>
+    /// <exception cref="DiskTimeoutException">The disk is stuck.</exception>
+    public Task Start(Action call) => Admit(new Task(call, TaskCreationOptions.RunContinuationsAsynchronously));
 
     /// <summary>Waits for a call of <see cref="Start"/>.</summary>
     /// <exception cref="TimeoutException">The disk is stuck.</exception>
-    public Task WaitAsync(Task call, CancellationToken cancel) => call.WaitAsync(Timeout, time, cancel);
+    public Task WaitAsync(Task call, CancellationToken cancel) => call.WaitAsync(DiskDeadlines.Hung, time, cancel);
 
     /// <summary>Runs a call, and continues on the thread pool.</summary>
     /// <param name="call">Does not run if the caller stops waiting before its turn.</param>
@@ -69,7 +116,7 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         LinkedListNode<Action> place = Admit(() => Answer(call, answer));
         using ITimer timer = time.CreateTimer(
-            _ => answer.TrySetException(Silent()), null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
+            _ => answer.TrySetException(Silent()), null, DiskDeadlines.Hung, Timeout.InfiniteTimeSpan);
         using CancellationTokenRegistration cancelled = cancel.UnsafeRegister(_ => answer.TrySetCanceled(cancel), null);
         try
         {
@@ -97,13 +144,28 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
         }
     }
 
+    private TTask Post<TTask>(TTask task)
+        where TTask : Task
+    {
+        Post(() => task.RunSynchronously(TaskScheduler.Default));
+        return task;
+    }
+
     private DiskTimeoutException Silent() => new($"{name}: the disk does not respond");
+
+    private TTask Admit<TTask>(TTask task)
+        where TTask : Task
+    {
+        Admit(() => task.RunSynchronously(TaskScheduler.Default));
+        return task;
+    }
 
     private LinkedListNode<Action> Admit(Action work)
     {
         lock (_waiting)
         {
-            if (_waiting.Count >= WaitingMax || (_running == threadsMax && time.GetElapsedTime(_lastBegun) >= StuckAfter))
+            bool isStuck = _running == threadsMax && time.GetElapsedTime(_lastBegun) >= DiskDeadlines.QueueStuck;
+            if (isStuck || _waiting.Count >= WaitingMax)
                 throw Silent();
             return Add(work);
         }

@@ -83,7 +83,7 @@ public static class IndexPlace
 
     // A disk that has only moved keeps its index. If nobody can tell, a rebuild is safe.
     private static bool HasOtherOwner(IDisk disk, string index, string folder) => OwnerOf(disk, index) is { } owner
-        && owner != folder && DiskThread.AnswerOr(true, () => Read(disk, Path.Combine(owner, NoteName)) == index);
+        && owner != folder && DiskQueue.Of(owner).AnswerOr(true, () => Read(disk, Path.Combine(owner, NoteName)) == index);
 
     private static string? OwnerOf(IDisk disk, string index)
     {

@@ -14,7 +14,6 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(2), WaitMax = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private Task _measuring = Task.CompletedTask;
     private DiskSpace _last;
     private long _asked, _usesLeft;
 
@@ -39,25 +38,10 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
     /// <summary>True while new objects fit. A disk that cannot be asked has room.</summary>
     public bool HasRoom => Budget.Allows(SpaceUse.Metadata);
 
-    /// <summary>The space now; zeros if the disk fails, and the last result while it hangs or is being measured.</summary>
+    /// <summary>The space now; zeros if the disk fails, and the last result while it hangs.</summary>
     public DiskSpace Measure()
     {
-        Task? started = null;
-        try
-        {
-            lock (_lock)
-            {
-                if (_measuring.IsCompleted)
-                    started = _measuring = DiskThread.Start(Ask);
-            }
-        }
-        catch (TaskSchedulerException)
-        {
-            // A process that can start no thread must not lose its replica too.
-            return Ask();
-        }
-
-        started?.Wait(WaitMax);
+        DiskQueue.Of(folder).Share(this, Ask, WaitMax).Wait(WaitMax);
         lock (_lock)
             return _last;
     }

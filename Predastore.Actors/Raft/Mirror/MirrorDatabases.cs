@@ -65,11 +65,7 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
         // A snapshot of the leader replaces the state on all members, and the name of a discarded one is used again.
         foreach (MirrorPlace place in Path.GetDirectoryName(name) == CopyFiles.State ? members.Skip(1) : [])
         {
-            Task deleting = DiskThread.Start(() =>
-            {
-                databases.Delete(place[name!]);
-                return true;
-            });
+            Task deleting = place.Queue.Call(() => databases.Delete(place[name!]));
             Task.WaitAny([deleting], patience);
             if (place.Outcome(deleting) is { } error)
                 set.Drop(place, error.Message);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Mirror;
 
@@ -32,6 +33,9 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
 
     /// <summary>True while work runs that nobody waits for any more. Until it ends the place gets no other.</summary>
     public bool IsStuck => !_abandoned.IsCompleted;
+
+    /// <summary>Runs long work, which must not hold up that of <see cref="Start"/>.</summary>
+    public DiskQueue Queue { get; } = DiskQueue.Of(folder);
 
     public string this[string relative] => Path.Combine(folder, relative);
 

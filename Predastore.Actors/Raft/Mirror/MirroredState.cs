@@ -129,12 +129,12 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
         if (set.Members.Contains(place))
             Close();
         else
-            Task.WaitAny([DiskThread.Start(Close)], place.IsStuck ? TimeSpan.Zero : patience);
+            Task.WaitAny([place.Queue.Call(Close)], place.IsStuck ? TimeSpan.Zero : patience);
 
-        bool Close()
+        void Close()
         {
             inner.Dispose();
-            return _isClosed = true;
+            _isClosed = true;
         }
     }
 

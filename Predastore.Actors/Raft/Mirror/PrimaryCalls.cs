@@ -17,12 +17,9 @@ internal sealed class PrimaryCalls(MirrorSet set, MirrorPlace place, TimeSpan pa
     public void RunShort(Action work) => Run(work, _thread.Start, patience);
 
     /// <summary>Runs work that may take long. The journal finds out whether the disk hangs.</summary>
-    public void RunLong(Action work) => Run(work, StartThread, TimeSpan.MaxValue);
+    public void RunLong(Action work) => Run(work, place.Queue.Call, TimeSpan.MaxValue);
 
     public void Dispose() => _thread.Dispose();
-
-    private static Task StartThread(Action work)
-        => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Run(Action work, Func<Action, Task> start, TimeSpan limit)
     {

@@ -25,7 +25,7 @@ public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
     public bool IsNewReplica { get; init; }
 
     /// <summary>How long a disk may hold up the others.</summary>
-    public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(15);
+    public TimeSpan Patience { get; init; } = DiskDeadlines.Mirror;
 
     /// <summary>The folder for a copy on a disk.</summary>
     public static string CopyOn(string disk) => Path.Combine(disk, "metadata");

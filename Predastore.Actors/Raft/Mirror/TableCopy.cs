@@ -3,7 +3,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>
-/// Turns the closed database of a place into a checkpoint, on a thread of its own. It copies only the tables that the place
+/// Turns the closed database of a place into a checkpoint, on the queue of that place. It copies only the tables that the place
 /// lacks, and the files that name them last. So after a crash the database opens as the old one or as the new one.
 /// A table is copied only if it has the checksum that it was written with, so damage does not spread.
 /// </summary>
@@ -33,8 +33,7 @@ internal sealed class TableCopy
     {
         _atSource = atSource;
         (_disk, _source, _place, _target, _cancel) = (disk, checkpoint, place, place[name], cancel);
-        _running = Task.Factory.StartNew(
-            () => Run(isMember), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _running = place.Queue.Call(() => Run(isMember));
     }
 
     /// <summary>Waits for the end, or until there is no progress. Returns the error, or null.</summary>

@@ -73,7 +73,7 @@ public sealed class ReplicaDrive(IDisk disk, string folder, IEnumerable<string> 
         byte[] note = ChecksummedFile.Encode(Encoding.UTF8.GetBytes($"{folder}\n{place.MountPoint}\n{place.Inner}"));
         foreach (string keeper in keepers.Where(IsOutdated))
         {
-            DiskThread.AnswerOr(false, () =>
+            DiskQueue.Of(keeper).AnswerOr(false, () =>
             {
                 disk.ReplaceFile(Path.Combine(keeper, NoteName), note);
                 return true;
@@ -86,7 +86,7 @@ public sealed class ReplicaDrive(IDisk disk, string folder, IEnumerable<string> 
     }
 
     private FolderPlace? NoteIn(string keeper)
-        => DiskThread.AnswerOr(null, () => ChecksummedFile.TryRead(disk, Path.Combine(keeper, NoteName))) is { } note
+        => DiskQueue.Of(keeper).AnswerOr(null, () => ChecksummedFile.TryRead(disk, Path.Combine(keeper, NoteName))) is { } note
             && Encoding.UTF8.GetString(note).Split('\n') is [var noted, var mountPoint, var inner] && noted == folder
                 ? new FolderPlace(mountPoint, inner)
                 : null;

@@ -28,13 +28,13 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
     private string RequestPath => Path.Combine(folder, Quarantine.DirectoryName, "replace");
 
     // A data disk that fails or hangs is left out. If it returns, its mirror belongs to a replica that the group has dropped.
-    private IEnumerable<string> Mirrors
-        => dataDisks.Select(MirrorSettings.CopyOn).Where(mirror => DiskThread.AnswerOr(false, () => disk.Exists(mirror)));
+    private IEnumerable<string> Mirrors => dataDisks.Select(MirrorSettings.CopyOn)
+        .Where(mirror => DiskQueue.Of(mirror).AnswerOr(false, () => disk.Exists(mirror)));
 
     /// <summary>Makes the next start begin with an empty replica. Returns the directory that will keep the old one.</summary>
     public string Request(bool isRolledBack, bool mayHaveOwnWrites = false)
     {
-        int number = Mirrors.Select(mirror => DiskThread.AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
+        int number = Mirrors.Select(mirror => DiskQueue.Of(mirror).AnswerOr(0, () => new Quarantine(disk, mirror).NextNumber))
             .Append(Own.NextNumber).Max();
         int flags = (isRolledBack ? RolledBack : 0) | (mayHaveOwnWrites ? KeptForGood : 0);
         byte[] request = [0, 0, 0, 0, (byte)flags, .. new byte[sizeof(ulong)]];
@@ -56,7 +56,7 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
         bool applies = ReadIncarnation() is not { } found || found == BinaryPrimitives.ReadUInt64BigEndian(request.AsSpan(5));
         bool isRolledBack = applies && (request[4] & RolledBack) != 0;
         foreach (string directory in isRolledBack ? dataDisks : [])
-            DiskThread.AnswerOr(false, () => MarkOlder(directory));
+            DiskQueue.Of(directory).AnswerOr(false, () => MarkOlder(directory));
         if (applies)
         {
             foreach (string mirror in Mirrors)
@@ -88,7 +88,8 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
         }
     }
 
-    private ulong? ReadIncarnation() => DiskThread.AnswerOr(null, () => IdentityFile.TryRead(disk, folder)?.Incarnation);
+    private ulong? ReadIncarnation()
+        => DiskQueue.Of(folder).AnswerOr(null, () => IdentityFile.TryRead(disk, folder)?.Incarnation);
 
     private string TargetIn(string directory, byte[] request) => (request[4] & KeptForGood) != 0
         ? Path.Combine(directory, MirrorSettings.SetAsidePrefix + Convert.ToHexStringLower(request, 5, sizeof(ulong)))

@@ -75,7 +75,7 @@ internal sealed record FoundDirectory(string Path)
     /// <param name="require">Throws the <see cref="Refusal"/> of a directory.</param>
     public static FoundDirectory[] ReadAll(IReadOnlyList<string> paths, bool probes, Action<string> require)
     {
-        Task<FoundDirectory>[] reads = [.. paths.Select(path => DiskThread.Start(() => Read(path, probes, require)))];
+        Task<FoundDirectory>[] reads = [.. paths.Select(path => DiskQueue.Of(path).Call(() => Read(path, probes, require)))];
         Task.WaitAny([.. reads], FirstPatience);
         Task.WaitAny([Task.WhenAll(reads)], Patience);
         return

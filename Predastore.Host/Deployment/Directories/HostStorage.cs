@@ -139,7 +139,7 @@ internal sealed class HostStorage
 
     private DiskAssignment DisksOf(ClusterMember member) => new(
         _found, member, _state.ReplacesDisks ? member.Disks : _settings.Flags.Node.NewDisks,
-        omitted => DiskThread.AnswerOr(null, () => StoreFolders.IdentityOf(StorePaths.DiskOf(omitted))?.Number));
+        omitted => DiskQueue.Of(omitted).AnswerOr(null, () => StoreFolders.IdentityOf(StorePaths.DiskOf(omitted))?.Number));
 
     private bool TryMove(TextWriter output)
     {

@@ -13,11 +13,13 @@ namespace Predastore.Host.Deployment.Members;
 /// </summary>
 internal sealed class MemberGossip(LocalMember member, MemberRun run, Func<ClusterNode?> node)
 {
+    private static readonly DiskQueue Saves = new("member file", threadsMax: 16, TimeProvider.System);
+
     /// <summary>Merges another member's definition, and describes this member.</summary>
     public MemberReport Respond(ClusterDefinition? theirs)
     {
         // Saving the member file may hang with its drive, and the other member must not wait for that.
-        DiskThread.AnswerOr(false, () =>
+        Saves.AnswerOr(false, () =>
         {
             if (theirs is not null)
                 member.Learn(theirs);

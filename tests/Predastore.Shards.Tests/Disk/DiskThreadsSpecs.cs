@@ -22,9 +22,9 @@ public sealed class DiskThreadsSpecs : IDisposable
         var queue = new DiskQueue("test", 2, _time);
         Task<bool>[] calls = [.. Enumerable.Range(0, 50).Select(_ => queue.RunAsync(Hang, default))];
         await Poll.UntilAsync(() => _hung == 2, Limit);
-        _time.Advance(DiskQueue.StuckAfter);
+        _time.Advance(DiskDeadlines.QueueStuck);
         await Assert.ThrowsAsync<DiskTimeoutException>(() => queue.RunAsync(Hang, default).WaitAsync(Limit));
-        _time.Advance(DiskQueue.Timeout);
+        _time.Advance(DiskDeadlines.Hung);
         foreach (Task<bool> call in calls)
             await Assert.ThrowsAsync<DiskTimeoutException>(() => call.WaitAsync(Limit));
 
@@ -33,6 +33,38 @@ public sealed class DiskThreadsSpecs : IDisposable
         _released.SetResult();
         Assert.False(await onPool.Task.WaitAsync(Limit));
         Assert.Equal(2, await queue.RunAsync(() => _hung, default));
+    }
+
+    [Fact]
+    public async Task Repeated_call_should_hold_one_thread_of_a_hung_disk_and_delay_nobody_after_its_limit()
+    {
+        var queue = new DiskQueue("test", 2, _time);
+        TimeSpan second = TimeSpan.FromSeconds(1);
+        Task<bool>[] calls = [.. Enumerable.Range(0, 50).Select(_ => queue.Share("hung", Hang, second))];
+        Assert.Equal("size", await queue.Share("other", () => "size", second).WaitAsync(Limit));
+        Assert.Null(await queue.Share<string>("other", () => throw new IOException("EIO"), second).WaitAsync(Limit));
+
+        _time.Advance(second);
+
+        Assert.DoesNotContain(true, await Task.WhenAll(calls).WaitAsync(Limit));
+        Assert.False(await queue.Share("hung", () => true, second).WaitAsync(Limit));
+        _released.SetResult();
+        await Poll.UntilAsync(() => queue.Share("hung", () => true).Result, Limit);
+        Assert.Equal(1, _hung);
+    }
+
+    [Fact]
+    public async Task Hung_directory_should_hold_a_bounded_number_of_threads_and_none_of_another()
+    {
+        string directory = $"/{Guid.NewGuid()}";
+        Task<bool>[] calls = [.. Enumerable.Range(0, 50).Select(_ => DiskQueue.Of(directory).Call(Hang))];
+        await Poll.UntilAsync(() => _hung >= 16, Limit);
+
+        Assert.Equal("silent", DiskQueue.Of(directory).AnswerOr("silent", () => "works"));
+        Assert.False(await DiskQueue.Of($"{directory}-2").Call(() => Thread.CurrentThread.IsThreadPoolThread).WaitAsync(Limit));
+        Assert.Equal(16, _hung);
+        _released.SetResult();
+        Assert.DoesNotContain(false, await Task.WhenAll(calls).WaitAsync(Limit));
     }
 
     [Fact]
