@@ -31,7 +31,6 @@ internal sealed class NodeReplica : IDisposable
     private readonly Topology.ITopology _topology;
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
-    private readonly ReplicaHealth _health = new(TimeProvider.System);
     private readonly FolderWatch _watch;
     private readonly ReplicaCopies? _copies;
     private readonly string? _sharedDisk;
@@ -63,7 +62,6 @@ internal sealed class NodeReplica : IDisposable
         _watch = new FolderWatch(disk, databases, folder)
         {
             IsAlone = settings.System.Timing == TimingProfile.Alone,
-            Health = _health,
             Mirror = _copies?.Mirror,
         };
         var raft = new RaftReplicaSettings
@@ -114,10 +112,10 @@ internal sealed class NodeReplica : IDisposable
         {
             DiskCopies = () => DiskCopies,
         };
-        Raft.Group.HasDiskFault = () => _health.Fault is not null;
+        Raft.Group.HasDiskFault = () => _watch.Health.Trouble is not null;
         Raft.Group.SharesDiskCondition = () => Machine.ClusterFeatureLevel >= Feature.VoterDisks;
         Raft.Group.SharesLogMarks = () => Machine.ClusterFeatureLevel >= Feature.LogMarks;
-        Machine.DiskFailed += _health.Fail;
+        Machine.DiskFailed += _watch.Health.NoteTrouble;
         Machine.DiskFailed += _ => Scrub.BeginNow();
         Machine.Quarantined += _ => Scrub.BeginNow();
         _copies?.SourceDamaged += Scrub.BeginNow;
@@ -161,7 +159,7 @@ internal sealed class NodeReplica : IDisposable
     public bool IsHeld
         => (AwaitsPeers || Raft.Group.Fault is not null) && Status is { IsSoleVoter: true, Phase: RaftPhase.Running };
 
-    public bool IsHung => _health.IsHung;
+    public bool IsHung => _watch.Health.IsStalled;
 
     /// <summary>What the node does about its fault, or what the operator must do; else empty.</summary>
     public string Outlook { get; set; } = "";
@@ -180,21 +178,21 @@ internal sealed class NodeReplica : IDisposable
     public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null }
         && !IsOutOfService && !IsHeld;
 
-    public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !_health.IsHung;
+    public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !IsHung;
 
     /// <summary>True if its disk or its files keep it from working. A leader serves what it can until it is replaced.</summary>
     public bool IsOutOfService => Status is { Phase: RaftPhase.Recovering or RaftPhase.Refused, Reason.Length: > 0 }
-        || (_health.Fault is not null && !Leads);
+        || (_watch.Health.Trouble is not null && !Leads);
 
     /// <summary>True if it is out of service, and no other node has a replica.</summary>
     public bool StopsRequests => IsOutOfService && IsOnlyReplica;
 
     /// <summary>True while it is getting its state back and makes progress, and no other node has a replica.</summary>
-    public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _health.Fault is null
+    public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _watch.Health.Trouble is null
         && Status.Phase is RaftPhase.Recovering or RaftPhase.Running;
 
     /// <summary>What is wrong with it; empty if nothing is.</summary>
-    public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
+    public string Reason => _watch.Health.Trouble is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
         ? $"its disk is failing ({fault}). Check the disk; the replica resumes by itself when the disk works again."
         : WithOutlook(Raft.Group.Fault?.Reason
             ?? (Status is { Phase: RaftPhase.Running, Abstains: true } ? MirrorSurvey.Waits : Status.Reason));
@@ -270,7 +268,7 @@ internal sealed class NodeReplica : IDisposable
         _watch.Dispose();
 
         // Closing flushes the state, and the journal has all that it would write.
-        if (!_health.IsHung)
+        if (!IsHung)
             Machine.Dispose();
         _copies?.Dispose();
         _raftMetrics.Dispose();

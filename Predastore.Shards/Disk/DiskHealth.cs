@@ -20,18 +20,15 @@ public sealed record DiskFailure(DiskFailureKind Kind, string Cause);
 /// Decides whether one disk works, from the outcome of all its I/O. One error proves nothing, because it may be one bad sector.
 /// It only asks for a probe. The disk has failed if the probes fail, if a call hangs, or if there are errors in many places.
 /// It returns after a run of good probes, which doubles with each relapse, so that a flapping disk is rebuilt in the end.
+/// A metadata replica follows only <see cref="Trouble"/>: it may be the only one, so it must resume as soon as its disk does.
 /// Time passes only by <see cref="Tick"/>, so a suspended process blames no disk. Thread-safe.
 /// </summary>
 public sealed class DiskHealth
 {
-    public const int StalledTicks = 10;
-
-    /// <summary>The default command timeout of Linux for SCSI and NVMe drives.</summary>
-    public const int HungTicks = 30;
-
     public const int BadPlacesMax = 32;
     public const int BadPlaceTicks = 600;
     public const int GoodProbesMin = 10;
+    public const int TroubleTicks = 6;
 
     public static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
@@ -43,13 +40,17 @@ public sealed class DiskHealth
     // Reads of one bad sector begin at many offsets, but at fewer than BadPlacesMax multiples of this.
     private const int PlaceBytes = 64 << 10;
 
+    private static readonly string Hangs =
+        $"it hangs (an I/O call has not returned for {DiskDeadlines.Hung.TotalSeconds:0} seconds)";
+
     private readonly Lock _lock = new();
     private readonly HashSet<(string Name, long Block)> _knownPlaces = [];
     private readonly Queue<long> _newPlacesAt = [];
     private volatile DiskFailure? _failure;
     private volatile bool _inDoubt;
+    private volatile string? _trouble;
     private TaskCompletionSource? _verdict;
-    private long _now;
+    private long _now, _troubleAt;
     private long _returnedAt = -RelapseTicks;
     private int _failedProbes;
     private int _goodProbes;
@@ -66,11 +67,21 @@ public sealed class DiskHealth
     /// <summary>Null while the disk is in service. A failed disk serves only reads.</summary>
     public DiskFailure? Failure => _failure;
 
-    /// <summary>False also shortly before a hang counts as a failure, because new shards would only time out.</summary>
-    public bool TakesWrites => _failure is null && Calls.OldestTicks < StalledTicks;
+    /// <summary>Extends <see cref="DiskDeadlines.Stalled"/> while the calls may wait for another disk too.</summary>
+    public TimeSpan Grace { get; set; }
+
+    /// <summary>True from shortly before a hang counts as a failure, because new work would only time out.</summary>
+    public bool IsStalled => Silence >= DiskDeadlines.Stalled + Grace;
+
+    /// <summary>The stall, or what <see cref="NoteTrouble"/> took in the last few seconds; else null.</summary>
+    public string? Trouble => IsStalled ? $"no response for more than {DiskDeadlines.Stalled.TotalSeconds:0} seconds" : _trouble;
+
+    public bool TakesWrites => _failure is null && !IsStalled;
 
     /// <summary>False also while an error waits for its probe. Only a sound disk is compacted, reopened or reindexed.</summary>
     public bool IsSound => TakesWrites && !_inDoubt;
+
+    private TimeSpan Silence => Calls.OldestTicks * TickInterval;
 
     /// <summary>True if an error blames the drive, and not a lack of space, inodes, descriptors or memory, or a name.</summary>
     public static bool IsDriveFault(Exception error) => error switch
@@ -89,6 +100,13 @@ public sealed class DiskHealth
             return;
         _inDoubt = true;
         NoteBadPlace((path, offset / PlaceBytes), error.Message);
+    }
+
+    /// <summary>Takes an error that needs no probe, because its caller repeats the call until it works.</summary>
+    public void NoteTrouble(string why)
+    {
+        lock (_lock)
+            (_trouble, _troubleAt) = (why, _now);
     }
 
     /// <summary>Takes a shard whose bytes are not those that were written.</summary>
@@ -121,17 +139,19 @@ public sealed class DiskHealth
         }
     }
 
-    /// <summary>Call this every <see cref="TickInterval"/>. Returns true if a probe is due.</summary>
-    public bool Tick()
+    /// <summary>Call this every <see cref="TickInterval"/>, or every few. Returns true if a probe is due.</summary>
+    public bool Tick(int ticks = 1)
     {
         lock (_lock)
         {
-            _now++;
-            Calls.Tick();
+            _now += ticks;
+            Calls.Tick(ticks);
+            if (_now - _troubleAt > TroubleTicks)
+                _trouble = null;
             if (!CanBeSpared && _failure?.Kind == DiskFailureKind.Damage)
                 _failure = null;
-            if (Calls.OldestTicks >= HungTicks)
-                Fail(DiskFailureKind.Hang, $"it hangs (an I/O call has not returned for {HungTicks} seconds)");
+            if (Silence >= DiskDeadlines.Hung)
+                Fail(DiskFailureKind.Hang, Hangs);
             return _inDoubt || _failure is not null;
         }
     }

@@ -20,12 +20,12 @@ public sealed class RunningCalls
         return new Running(_counts, group);
     }
 
-    public void Tick()
+    public void Tick(int ticks)
     {
         if (Volatile.Read(ref _counts[1 - _open]) == 0)
             (_oldestTicks, _open) = (0, 1 - _open);
         else
-            _oldestTicks++;
+            _oldestTicks += ticks;
     }
 
     /// <summary>One call, until it is disposed.</summary>

@@ -8,23 +8,22 @@ namespace Predastore.Actors.Raft.Bootstrap;
 /// <summary>
 /// Ends a replica whose folder vanishes while it runs. Its open journal would go on taking votes and entries that no later start
 /// finds. So the replica opens its journal through this class, which looks for the folder after every sync. It also
-/// feeds the <see cref="ReplicaHealth"/>. A disk that has failed first is being remounted, so its replica waits. Thread-safe.
+/// feeds the <see cref="DiskHealth"/>. A disk that has failed first is being remounted, so its replica waits. Thread-safe.
 /// </summary>
 internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, string folder) : IOrderedKvFactory, IDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+    // An idle node should wake seldom.
+    private const int TicksPerLook = 2;
 
+    private readonly Lock _lock = new();
     private volatile RaftReplica? _replica;
     private ITimer? _timer;
-    private volatile Probe? _probe;
-
-    // Intervals since the running journal write began; negative without one. A process that stands still counts none.
-    private int _writeTicks = int.MinValue;
+    private (Task? Task, RunningCalls.Running? Call) _look;
 
     // True from a disk fault until the next durable write.
     private volatile bool _hasFailed;
 
-    public required ReplicaHealth Health { get; init; }
+    public DiskHealth Health { get; } = new();
 
     /// <summary>The mirror behind the disk; null if there is none.</summary>
     public ReplicaMirror? Mirror { get; init; }
@@ -36,7 +35,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     public void Start(RaftReplica replica, TimeProvider time)
     {
         _replica = replica;
-        _timer = time.CreateAlignedTimer(OnTimer, Interval);
+        _timer = time.CreateAlignedTimer(OnTimer, TicksPerLook * DiskHealth.TickInterval);
     }
 
     public IOrderedKv Open(string directory, OrderedKvOptions options)
@@ -49,30 +48,35 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
 
     public void Dispose() => _timer?.Dispose();
 
-    // One probe at a time, because each would leave a thread behind on a disk that hangs.
     private void OnTimer()
     {
-        string directory = Mirror?.MemberDirectories[0] ?? folder;
-        Probe probe = _probe = _probe is { Running.IsCompleted: false } last && last.Directory == directory
-            ? last with { Ticks = last.Ticks + 1 }
-            : new Probe(directory, Task.Run(() => Look(ReplicaFolder.JournalOf(folder))), 0);
-        TimeSpan waited = Interval * Math.Max(probe.Ticks, Interlocked.Increment(ref _writeTicks) - 1);
+        Task look = DiskQueue.Of(Mirror?.MemberDirectories[0] ?? folder).Share(this, () => Look(ReplicaFolder.JournalOf(folder)));
+        lock (_lock)
+        {
+            // A look counts until the next one begins. So one that hangs on a former primary does not count for ever.
+            if (look != _look.Task || look.IsCompleted)
+            {
+                _look.Call?.Dispose();
+                _look = (look, Health.Calls.Begin());
+            }
+        }
 
         // A mirror drops a hung member by itself, and requests survive that wait.
-        Health.Update(Mirror is { Copies: > 1 } mirror ? waited - mirror.Patience : waited);
-        if (Health.Fault is not null)
+        Health.Grace = Mirror is { Copies: > 1 } mirror ? mirror.Patience : TimeSpan.Zero;
+        Health.Tick(TicksPerLook);
+        if (Health.Trouble is not null)
             _hasFailed = true;
     }
 
     private void Fail(string why)
     {
         _hasFailed = true;
-        Health.Fail(why);
+        Health.NoteTrouble(why);
     }
 
     private void Write(IOrderedKv journal, KvBatch batch, bool sync, string mark)
     {
-        Volatile.Write(ref _writeTicks, 0);
+        using RunningCalls.Running call = Health.Calls.Begin();
         try
         {
             journal.Write(batch, sync);
@@ -80,16 +84,12 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
             // A mirror looks for each of its members, and does not wait for one that hangs.
             if (sync && Mirror is not { Copies: > 1 })
                 Require(mark);
-            _hasFailed = Health.Fault is not null;
+            _hasFailed = Health.Trouble is not null;
         }
         catch (KvException error) when (error.Failure == KvFailure.Io && DiskHealth.IsDriveFault(error))
         {
             Fail(error.Message);
             throw;
-        }
-        finally
-        {
-            Volatile.Write(ref _writeTicks, int.MinValue);
         }
     }
 
@@ -150,8 +150,6 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     // While a damaged journal is replaced, only its successor exists for a moment.
     private bool Exists(string path)
         => disk.Exists(path) || disk.Exists(JournalRewrite.NextOf(ReplicaFolder.JournalOf(folder))) || disk.ExistsOrThrow(path);
-
-    private sealed record Probe(string Directory, Task Running, int Ticks);
 
     private sealed class Journal(FolderWatch watch, IOrderedKv inner, string mark) : IOrderedKv
     {

@@ -104,10 +104,10 @@ public sealed class DiskHealthSpecs
             Assert.True(_health.IsSound);
         }
 
-        Pass(DiskHealth.StalledTicks + 1);
+        Pass(DiskDeadlines.Stalled.Seconds + 1);
         Assert.False(_health.TakesWrites);
         Assert.Null(_health.Failure);
-        Pass(DiskHealth.HungTicks);
+        Pass(DiskDeadlines.Hung.Seconds);
         Assert.Equal(DiskFailureKind.Hang, _health.Failure!.Kind);
         running.Dispose();
         Assert.InRange(TicksToReturn(), 1, DiskHealth.GoodProbesMin);
