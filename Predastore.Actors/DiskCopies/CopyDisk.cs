@@ -6,7 +6,7 @@ using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.DiskCopies;
 
-/// <summary>A data disk that the node has opened and registered.</summary>
+/// <summary>A data disk that is open and registered, and has not failed by its <see cref="DiskHealth"/>.</summary>
 internal sealed record DataDisk(uint Id, string Directory, Guid Uuid);
 
 /// <summary>
@@ -16,8 +16,6 @@ internal sealed record DataDisk(uint Id, string Directory, Guid Uuid);
 /// </summary>
 internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 {
-    public static readonly TimeSpan HangTimeout = TimeSpan.FromSeconds(30);
-
     // Larger copies are verified by the scrub instead, so that they resume immediately after a start.
     private const long VerifiedAtStartBytesMax = 64 << 20;
 
@@ -25,7 +23,7 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     private readonly ConcurrentDictionary<string, string> _damaged = [];
     private ImmutableList<ManagedCopy> _copies = [];
-    private Task _call = Task.CompletedTask, _hungSnapshot = Task.CompletedTask;
+    private Task _call = Task.CompletedTask;
     private long? _calledAt;
     private long _snapshotFailedAt, _snapshotRoomBytes;
     private int _snapshotFailures;
@@ -47,11 +45,10 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     public bool IsReady => _call.IsCompleted && _isScanned;
 
     /// <summary>False during the backoff after a failed snapshot, because each attempt reads all the metadata.</summary>
-    public bool TakesSnapshot => _hungSnapshot.IsCompleted && (_snapshotFailures == 0
-        || services.Time.GetElapsedTime(_snapshotFailedAt) >= SnapshotBackoff);
+    public bool TakesSnapshot => _snapshotFailures == 0 || services.Time.GetElapsedTime(_snapshotFailedAt) >= SnapshotBackoff;
 
     /// <summary>True if the disk works, and has a healthy copy or can get one.</summary>
-    public bool IsUsable => !IsUnreadable && !IsHung && (TakesSnapshot || _copies.Exists(copy => copy.IsHealthy));
+    public bool IsUsable => !IsUnreadable && (TakesSnapshot || _copies.Exists(copy => copy.IsHealthy));
 
     // A snapshot that did not fit is worth another attempt as soon as there is much more room.
     private TimeSpan SnapshotBackoff => Budget.Room(SpaceUse.Maintenance) > 2 * _snapshotRoomBytes
@@ -60,14 +57,10 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
 
     private bool IsUnreadable => !_isScanned && Fault is not null;
 
-    private bool IsHung => !_call.IsCompleted && SinceCall >= HangTimeout;
-
-    private TimeSpan SinceCall => _calledAt is { } at ? services.Time.GetElapsedTime(at) : TimeSpan.MaxValue;
-
     /// <summary>Finds the copies on the disk: once at the start, and again after a failure. Updates the budget.</summary>
     public Task ScanAsync(CancellationToken cancel)
     {
-        if (SinceCall < RetryAfter)
+        if (_calledAt is { } at && services.Time.GetElapsedTime(at) < RetryAfter)
             return Task.CompletedTask;
         if (!_isScanned)
             return CallAsync(Scan, cancel);
@@ -133,21 +126,21 @@ internal sealed class CopyDisk(CopyServices services, DataDisk disk)
     /// <summary>Writes part of a snapshot, unless that would use up the space that the journal and deletions need.</summary>
     public async Task<bool> WriteSnapshotAsync(int bytes, Action write, CancellationToken cancel)
     {
-        Task<bool> call = Queue.Call(() =>
-        {
-            SpaceBudget budget = Budget = SpaceBudget.Of(services.Disk, disk.Directory);
-            if (!budget.Allows(SpaceUse.Maintenance, bytes))
-                throw new IOException($"{disk.Directory} has too little free space for a new metadata copy");
-            write();
-            return true;
-        });
         try
         {
-            return await call.WaitAsync(HangTimeout, services.Time, cancel).ConfigureAwait(false);
+            // The other disks of the snapshot wait for each part, so the wait is limited even if the disk advances.
+            return await Queue.RunAsync(() =>
+            {
+                SpaceBudget budget = Budget = SpaceBudget.Of(services.Disk, disk.Directory);
+                if (!budget.Allows(SpaceUse.Maintenance, bytes))
+                    throw new IOException($"{disk.Directory} has too little free space for a new metadata copy");
+                write();
+                return true;
+            }, cancel).ConfigureAwait(false);
         }
-        catch (Exception error) when (error is IOException or TimeoutException)
+        catch (Exception error) when (error is IOException or DiskTimeoutException)
         {
-            (_hungSnapshot, _snapshotFailedAt) = (call, services.Time.GetTimestamp());
+            _snapshotFailedAt = services.Time.GetTimestamp();
             Interlocked.Increment(ref _snapshotFailures);
             Fail(error);
             return false;

@@ -1,3 +1,5 @@
+using Predastore.Shards.Disk;
+
 namespace Predastore.Actors.DiskCopies;
 
 /// <summary>
@@ -18,7 +20,7 @@ internal sealed class CopyProgress(TimeProvider time)
     {
         // After a start, the copies have yet to be found.
         if (disks.Count == 0)
-            return time.GetElapsedTime(_started) < CopyDisk.HangTimeout ? 0 : null;
+            return time.GetElapsedTime(_started) < DiskDeadlines.Hung ? 0 : null;
         lock (_advanced)
             return disks.Where(disk => disk.IsUsable).Min(EndOf);
     }

@@ -115,7 +115,7 @@ internal sealed class SnapshotCopier(CopyServices services, Stream snapshot, Can
     private async Task FillAsync(Memory<byte> buffer)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(CopyDisk.HangTimeout);
+        limit.CancelAfter(DiskDeadlines.Hung);
         await snapshot.ReadExactlyAsync(buffer, limit.Token).ConfigureAwait(false);
     }
 }

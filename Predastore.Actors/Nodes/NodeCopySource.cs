@@ -3,6 +3,7 @@ using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Stores;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Nodes;
@@ -93,7 +94,7 @@ internal sealed class NodeCopySource : ICopySource
         byte[] buffer = new byte[BufferBytes];
         for (int count; (count = await rows.ReadAsync(buffer, cancel).ConfigureAwait(false)) > 0;)
         {
-            limit.CancelAfter(2 * CopyDisk.HangTimeout);
+            limit.CancelAfter(2 * DiskDeadlines.Hung);
             await output.WriteAsync(buffer.AsMemory(0, count), limit.Token).ConfigureAwait(false);
         }
     }

@@ -9,6 +9,7 @@ using Predastore.Actors.Raft;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Metrics;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -24,6 +25,7 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
     public CopyBench(int disks, int parity)
     {
         Disk = new FaultDisk(Memory);
+        Monitored = new MonitoredDisk(Disk);
         Open = [.. Enumerable.Range(1, disks).Select(id => new DataDisk((uint)id, $"/d{id}", Guid.Empty))];
         foreach (DataDisk disk in Open)
         {
@@ -48,6 +50,8 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
 
     public FaultDisk Disk { get; }
 
+    public MonitoredDisk Monitored { get; }
+
     public FakeTimeProvider Time { get; } = new();
 
     public MasterKeys Masters { get; } = new(Key(1), Key(2));
@@ -58,7 +62,7 @@ internal sealed class CopyBench : ICopySource, IMetadata, IDisposable
 
     public CopyDistribution Distribution { get; private set; } = null!;
 
-    public CopyServices Services => new(Disk, this, this, Masters, Time, NullLogger.Instance) { Replica = static () => 5 };
+    public CopyServices Services => new(Monitored, this, this, Masters, Time, NullLogger.Instance) { Replica = static () => 5 };
 
     public ClusterView View => ClusterView.From(Rows.Ask(new Query { GetCluster = new GetCluster() }))!;
 

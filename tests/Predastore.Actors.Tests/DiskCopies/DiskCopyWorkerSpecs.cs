@@ -2,6 +2,7 @@ using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
+using Predastore.Shards.Metrics;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -186,17 +187,41 @@ public sealed class DiskCopyWorkerSpecs
     public async Task Hanging_disk_should_hand_over_its_copy()
     {
         using var bench = new CopyBench(3, 1);
+        using var metrics = new DiskMetrics(new NodeMeters());
+        var monitor = new DiskMonitor(metrics.For(1), new DiskThreads(1, bench.Time));
         var resume = new TaskCompletionSource();
+        bench.Monitored.Attach("/d1", monitor);
         await bench.SettleAsync();
         bench.Disk.Fault = call => call.Path.StartsWith("/d1", StringComparison.Ordinal)
             && Task.WaitAny([resume.Task], TimeSpan.FromMinutes(1)) < 0 ? new IOException("timeout") : null;
         bench.Put("key");
         Task round = bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
         await Client.ScriptedMetadata.UntilAsync(() => bench.Worker.Disks[1].IsReady);
-        await bench.Time.UntilAsync(round, CopyDisk.HangTimeout);
+        await bench.Time.UntilAsync(round, DiskDeadlines.Look);
+        await Client.ScriptedMetadata.UntilAsync(() => monitor.Health.Tick());
+
+        // The node gives the worker only the disks that have not failed.
+        Assert.Equal(DiskFailureKind.Hang, monitor.Health.Failure?.Kind);
+        bench.Open.RemoveAt(0);
         await bench.SettleAsync();
         Assert.Equal("d2 d3", bench.DisksWith());
         resume.SetResult();
+    }
+
+    [Fact]
+    public async Task Long_operation_should_not_be_taken_for_a_hang()
+    {
+        using var bench = new CopyBench(3, 1);
+        using var resume = new ManualResetEventSlim();
+        await bench.SettleAsync();
+        bench.Disk.Fault = call => call.Path.StartsWith("/d1", StringComparison.Ordinal)
+            && !resume.Wait(TimeSpan.FromMinutes(1)) ? new IOException("timeout") : null;
+        CopyDisk disk = bench.Worker.Disks[0];
+        await bench.Time.UntilAsync(disk.MakeRoomAsync(disk.Copies[0], default), DiskDeadlines.Look);
+        bench.Time.Advance(2 * DiskDeadlines.Hung);
+        await bench.SettleAsync();
+        resume.Set();
+        Assert.Equal((1, "d1 d2"), (bench.Snapshots, bench.DisksWith()));
     }
 
     [Fact]
