@@ -41,7 +41,11 @@ internal sealed class WatchedIndex(IOrderedKv inner, DiskHealth? health) : IOrde
 
     public void Flush() => inner.Flush();
 
-    public IKvView View() => new Watched(this, inner.View());
+    public IKvView View() => new GuardedView(inner.View(), error =>
+    {
+        Note(error);
+        return error;
+    }, health?.Calls);
 
     public void Dispose() => inner.Dispose();
 
@@ -57,87 +61,5 @@ internal sealed class WatchedIndex(IOrderedKv inner, DiskHealth? health) : IOrde
         else if (!CachedLookup.IsActive)
             health?.NoteIndexReadError(e);
         return false;
-    }
-
-    private sealed class Watched(WatchedIndex owner, IKvView view) : IKvView
-    {
-        public byte[]? Get(ReadOnlySpan<byte> key)
-        {
-            try
-            {
-                return view.Get(key);
-            }
-            catch (KvException e) when (owner.Note(e))
-            {
-                throw;
-            }
-        }
-
-        public IKvCursor Cursor() => new WatchedCursor(owner, view.Cursor());
-
-        public IKvCursor CursorBefore(byte[] end) => new WatchedCursor(owner, view.CursorBefore(end));
-
-        public void Dispose() => view.Dispose();
-    }
-
-    private sealed class WatchedCursor(WatchedIndex owner, IKvCursor cursor) : IKvCursor
-    {
-        public bool Valid => cursor.Valid;
-
-        public ReadOnlySpan<byte> Key => cursor.Key;
-
-        public ReadOnlySpan<byte> Value => cursor.Value;
-
-        public void Seek(ReadOnlySpan<byte> key)
-        {
-            using var call = owner.Begin();
-            try
-            {
-                cursor.Seek(key);
-            }
-            catch (KvException e) when (owner.Note(e))
-            {
-                throw;
-            }
-        }
-
-        public void SeekForPrev(ReadOnlySpan<byte> key)
-        {
-            try
-            {
-                cursor.SeekForPrev(key);
-            }
-            catch (KvException e) when (owner.Note(e))
-            {
-                throw;
-            }
-        }
-
-        public void Next()
-        {
-            using var call = owner.Begin();
-            try
-            {
-                cursor.Next();
-            }
-            catch (KvException e) when (owner.Note(e))
-            {
-                throw;
-            }
-        }
-
-        public void Prev()
-        {
-            try
-            {
-                cursor.Prev();
-            }
-            catch (KvException e) when (owner.Note(e))
-            {
-                throw;
-            }
-        }
-
-        public void Dispose() => cursor.Dispose();
     }
 }

@@ -1,9 +1,12 @@
-using Predastore.Shards.Disk;
+using System.Runtime.ExceptionServices;
 
-namespace Predastore.Actors.Raft.Mirror;
+namespace Predastore.Shards.Disk;
 
-/// <summary>A view of one copy, which reports every failure and throws what it gets back.</summary>
-internal sealed class GuardedView(IKvView inner, Func<KvException, KvException> failed) : IKvView
+/// <summary>A view that tells the owner of its database about every failure, and about moves that hang.</summary>
+/// <param name="inner">The view.</param>
+/// <param name="failed">Returns what to throw.</param>
+/// <param name="calls">Counts each move of a cursor while it runs.</param>
+internal sealed class GuardedView(IKvView inner, Func<KvException, KvException> failed, RunningCalls? calls = null) : IKvView
 {
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
@@ -13,17 +16,18 @@ internal sealed class GuardedView(IKvView inner, Func<KvException, KvException> 
         }
         catch (KvException error)
         {
-            throw failed(error);
+            ExceptionDispatchInfo.Throw(failed(error));
+            throw;
         }
     }
 
-    public IKvCursor Cursor() => new GuardedCursor(inner.Cursor(), failed);
+    public IKvCursor Cursor() => new GuardedCursor(inner.Cursor(), failed, calls);
 
-    public IKvCursor CursorBefore(byte[] end) => new GuardedCursor(inner.CursorBefore(end), failed);
+    public IKvCursor CursorBefore(byte[] end) => new GuardedCursor(inner.CursorBefore(end), failed, calls);
 
     public void Dispose() => inner.Dispose();
 
-    private sealed class GuardedCursor(IKvCursor inner, Func<KvException, KvException> failed) : IKvCursor
+    private sealed class GuardedCursor(IKvCursor inner, Func<KvException, KvException> failed, RunningCalls? calls) : IKvCursor
     {
         public bool Valid => inner.Valid;
 
@@ -43,13 +47,14 @@ internal sealed class GuardedView(IKvView inner, Func<KvException, KvException> 
 
         private void Move(ReadOnlySpan<byte> key, Action<IKvCursor, ReadOnlySpan<byte>> move)
         {
+            using RunningCalls.Running? call = calls?.Begin();
             try
             {
                 move(inner, key);
             }
             catch (KvException error)
             {
-                throw failed(error);
+                ExceptionDispatchInfo.Throw(failed(error));
             }
         }
     }
