@@ -16,7 +16,7 @@ internal sealed partial class CommandApplier
     {
         uint shards = data.DataShards + data.ParityShards;
         if (data.ObjectHash.Length != HashBytes) return Refuse(ResultCode.ResultInvalidArgument, "an object hash has 32 bytes");
-        if (data.DataShards == 0 || shards > ShardsMax) return Refuse(ResultCode.ResultInvalidArgument, "number of shards");
+        if (data.DataShards == 0 || shards > ClusterCommands.ShardsMax) return Refuse(ResultCode.ResultInvalidArgument, "number of shards");
         if (data.Placement.Count != shards || data.Digests.Count != shards)
             return Refuse(ResultCode.ResultInvalidArgument, "placement and digests need one entry for each shard");
         if (!data.Shape.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "a new write has no shape");

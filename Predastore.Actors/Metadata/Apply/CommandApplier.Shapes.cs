@@ -47,15 +47,4 @@ internal sealed partial class CommandApplier
         _rows.SetShape(data, DataShape.Of(code, data.Copies, _rows.Hosts.Of(_rows, good)).ToBytes());
         return data.Shape != before;
     }
-
-    // A disk that is on another host now changes the shape of every row that names it.
-    private void RecountIfRegrouped(RingRow before, RingRow ring)
-    {
-        Dictionary<uint, RingMember> was = before.Members.ToDictionary(member => member.StorageId);
-        bool regrouped = ring.Members.Any(
-            member => was.TryGetValue(member.StorageId, out RingMember? old)
-                && (old.Zone, old.Host) != (member.Zone, member.Host));
-        if (regrouped && !_rows.Counters().ShapesCounted.IsEmpty)
-            _rows.Counters().ShapesCounted = ByteString.CopyFrom(KeySchema.DataTable);
-    }
 }

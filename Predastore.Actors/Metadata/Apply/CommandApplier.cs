@@ -94,6 +94,12 @@ internal sealed partial class CommandApplier
 
     private SessionCommands Sessions => new(_rows, _index);
 
+    private ClusterCommands Cluster => new(_context);
+
+    private DiskCommands Disks => new(_context);
+
+    private LevelCommands Levels => new(_context, _sites);
+
     private CommandResult Run()
     {
         if (_command.WriteId == 0) return Dispatch();
@@ -113,19 +119,19 @@ internal sealed partial class CommandApplier
         ClusterRow? cluster = _rows.Peek(KeySchema.Cluster, ClusterRow.Parser);
         if (!early && cluster is null)
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
-        if (cluster is not null && LevelRefusal(cluster) is { } refusal) return refusal;
+        if (cluster is not null && Levels.Refusal(cluster, _command) is { } refusal) return refusal;
         if (_sites.CheckRole() is { } readOnly) return readOnly;
         if (_command.AuthorizedAt != 0 && new IdentityTables(_rows.Now).Newest().Index > _command.AuthorizedAt)
             return Refuse(ResultCode.ResultIdentitiesChanged);
         if (_command.Fence is not null && new WriteFencing(_rows, _command, _index).Admit() is { } fenced) return fenced;
         CommandResult result = _command.OpCase switch
         {
-            Command.OpOneofCase.InitCluster => Init(_command.InitCluster),
-            Command.OpOneofCase.SetRing => Set(_command.SetRing),
-            Command.OpOneofCase.RegisterStorage => Register(_command.RegisterStorage),
-            Command.OpOneofCase.RegisterReplica => Register(_command.RegisterReplica),
-            Command.OpOneofCase.RemoveStorage => Remove(_command.RemoveStorage),
-            Command.OpOneofCase.RaiseLevel => Raise(_command.RaiseLevel),
+            Command.OpOneofCase.InitCluster => Cluster.Init(_command.InitCluster),
+            Command.OpOneofCase.SetRing => Cluster.Set(_command.SetRing),
+            Command.OpOneofCase.RegisterStorage => Disks.Register(_command.RegisterStorage),
+            Command.OpOneofCase.RegisterReplica => Cluster.Register(_command.RegisterReplica),
+            Command.OpOneofCase.RemoveStorage => Disks.Remove(_command.RemoveStorage),
+            Command.OpOneofCase.RaiseLevel => Levels.Raise(_command.RaiseLevel),
             Command.OpOneofCase.OpenSession => Sessions.Open(_command.OpenSession),
             Command.OpOneofCase.ReportSession => Sessions.Report(_command.ReportSession),
             Command.OpOneofCase.CloseSession => Sessions.Close(_command.CloseSession),
@@ -143,13 +149,13 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.PlaceShards => Place(_command.PlaceShards),
             Command.OpOneofCase.PlaceMany => Place(_command.PlaceMany),
             Command.OpOneofCase.CountShapes => Count(_command.CountShapes),
-            Command.OpOneofCase.SetMaintenance => Set(_command.SetMaintenance),
+            Command.OpOneofCase.SetMaintenance => Disks.Set(_command.SetMaintenance),
             Command.OpOneofCase.ReplaceData => Replace(_command.ReplaceData),
             Command.OpOneofCase.StageKeys => DataKeys.Stage(_rows, _command.StageKeys),
             Command.OpOneofCase.QueueHeal => Queue(_command.QueueHeal),
             Command.OpOneofCase.CollectGarbage => Collect(_command.CollectGarbage),
             Command.OpOneofCase.ExpandGarbage => Expand(_command.ExpandGarbage),
-            Command.OpOneofCase.HealedPartition => Healed(_command.HealedPartition),
+            Command.OpOneofCase.HealedPartition => Disks.Healed(_command.HealedPartition),
             Command.OpOneofCase.ChangeIdentities => Change(_command.ChangeIdentities),
             Command.OpOneofCase.UseMasterKey => Use(_command.UseMasterKey),
             Command.OpOneofCase.WrapAnew => Wrap(_command.WrapAnew),
@@ -175,7 +181,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.MergeOffer => _replication.Apply(_command.MergeOffer),
             Command.OpOneofCase.ChangeHistory => _replication.Apply(_command.ChangeHistory),
             Command.OpOneofCase.ChangeSite => _sites.Apply(_command.ChangeSite),
-            Command.OpOneofCase.RecordClock => Record(_command.RecordClock),
+            Command.OpOneofCase.RecordClock => Cluster.Record(_command.RecordClock),
             Command.OpOneofCase.CompareReplicas => ReplicaComparisons.Apply(_context, _command.CompareReplicas),
             Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, _index, TimeMs),
             Command.OpOneofCase.ChangeRewind => RewindCommands.Apply(_context, _replication, _command.ChangeRewind),

@@ -1,19 +1,20 @@
 using Predastore.Actors.Metadata.Storage;
-using Predastore.Actors.Raft;
 using Predastore.Shards;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>Registers disks and replicas. Foreign, copied and outdated ones are refused with the reason.</content>
-internal sealed partial class CommandApplier
+/// <summary>Registers disks, and changes their states. Foreign, cloned and outdated ones are refused with the reason.</summary>
+internal readonly struct DiskCommands(ApplyContext context)
 {
     private const int UuidBytes = 16;
 
-    private CommandResult Register(RegisterStorage register)
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public CommandResult Register(RegisterStorage register)
     {
         if (register.DiskUuid.Length != UuidBytes) return Refuse(ResultCode.ResultInvalidArgument, "a disk uuid has 16 bytes");
-        string uuid = Hex(register.DiskUuid);
+        string uuid = Convert.ToHexStringLower(register.DiskUuid.Span);
         foreach (StorageRow other in _rows.Storages())
         {
             if (other.Id == register.Id) continue;
@@ -53,8 +54,9 @@ internal sealed partial class CommandApplier
             if (_rows.FeatureLevel >= Feature.DiskReturns && register.Node == row.Node && !row.DiskUuid.IsEmpty)
                 return TakeBack(row, register);
             return Refuse(ResultCode.ResultRefused,
-                $"disk {uuid} was replaced as storage id {register.Id}: the node started with an empty disk in its place, which has its shards by "
-                + "now or gets them; to use this one, move its files aside until all objects are healed");
+                $"disk {uuid} was replaced as storage id {register.Id}: the node started with an empty disk in its place, "
+                + "which has its shards by now or gets them; "
+                + "to use this one, move its files aside until all objects are healed");
         }
 
         if (!register.Empty)
@@ -101,7 +103,8 @@ internal sealed partial class CommandApplier
     {
         bool older = register.Boots < row.Boots || (register.Boots == row.Boots && register.Nonce != row.Nonce);
         string message = older
-            ? $"the disk of storage id {row.Id} is an older copy, {register.Boots} where {row.Boots} is recorded: what it lacks is rebuilt"
+            ? $"the disk of storage id {row.Id} is an older copy, {register.Boots} where {row.Boots} is recorded: "
+                + "what it lacks is rebuilt"
             : "";
         bool lacking = (register.Empty || older)
             && row.State is StorageState.StorageNormal or StorageState.StorageHealing && _rows.StorageUse(row.Id) > 0;
@@ -115,10 +118,10 @@ internal sealed partial class CommandApplier
     }
 
     // Forget which partitions were complete, because the disk may lack shards in all of them now.
-    private void Renew(StorageRow row, StorageState state) => (row.State, row.Healed, row.Renewed) = (state, 0, _index);
+    private void Renew(StorageRow row, StorageState state) => (row.State, row.Healed, row.Renewed) = (state, 0, context.Index);
 
-    // The empty mount point of an unmounted disk looks like a new disk. Up to M of them only cost a heal. With one more, objects could not be read
-    // any more, although no byte is lost.
+    // The empty mount point of an unmounted disk looks like a new disk. Up to M of them only cost a heal. With one more, objects
+    // could not be read any more, although no byte is lost.
     private CommandResult? ReplacementRefusal(StorageRow row)
     {
         uint parity = _rows.Ring(_rows.Cluster()!.Epoch)!.ParityShards;
@@ -131,8 +134,8 @@ internal sealed partial class CommandApplier
                 + $"A node that runs takes it after 's3d admin storage renew --id {row.Id}'");
     }
 
-    // Change the states together with the ring. A disk that is in the ring and leaving at the same time would keep others from leaving.
-    private void Follow(RingRow before, RingRow ring)
+    /// <summary>Changes the states with the ring. A disk that is in it and leaving would keep others from leaving.</summary>
+    public void Follow(RingRow before, RingRow ring)
     {
         foreach (StorageRow row in _rows.Storages())
         {
@@ -148,7 +151,7 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private CommandResult Remove(RemoveStorage remove)
+    public CommandResult Remove(RemoveStorage remove)
     {
         StorageRow? row = _rows.Storage(remove.Id);
         if (row is null) return Refuse(ResultCode.ResultNotFound, $"storage id {remove.Id} is not registered");
@@ -161,9 +164,10 @@ internal sealed partial class CommandApplier
         return new CommandResult { Storage = row };
     }
 
-    private CommandResult Set(SetMaintenance set)
+    public CommandResult Set(SetMaintenance set)
     {
-        List<StorageRow> disks = _rows.Storages().FindAll(row => row.Node == set.Node && row.State != StorageState.StorageRemoved);
+        List<StorageRow> disks = _rows.Storages()
+            .FindAll(row => row.Node == set.Node && row.State != StorageState.StorageRemoved);
         if (disks.Count == 0) return Refuse(ResultCode.ResultNotFound, $"node {set.Node} has no disks");
         foreach (StorageRow row in disks)
         {
@@ -174,7 +178,7 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private CommandResult Healed(HealedPartition healed)
+    public CommandResult Healed(HealedPartition healed)
     {
         StorageRow? row = _rows.Storage(healed.StorageId);
         if (row is null || healed.Partition >= KeySchema.Partitions) return Refuse(ResultCode.ResultNotFound);
@@ -195,45 +199,7 @@ internal sealed partial class CommandApplier
         if (_rows.StorageUse(row.Id) is var use and > 0)
             return Refuse(ResultCode.ResultConflict, $"{use} data rows still name storage id {row.Id}");
         SessionRow? behind = _rows.Sessions().Find(s => !s.Closed && s.Epoch < cluster.Epoch);
-        return behind is null
-            ? null
-            : Refuse(ResultCode.ResultConflict, $"session {behind.Id} of node {behind.Node} still places by ring epoch {behind.Epoch}");
-    }
-
-    private CommandResult Register(RegisterReplica register)
-    {
-        ReplicaRow? row = _rows.Replica(register.Node, register.Incarnation);
-        ulong process = ReplicaStart.ProcessOf(register.Nonce.Span);
-        var mark = new LogMark(row?.Held ?? 0, row?.HeldBy ?? 0);
-        if (mark.Exposes(process, register.Opened))
-        {
-            return Refuse(ResultCode.ResultRefused,
-                $"the replica of node {register.Node} started with a log that ends at entry {register.Opened}, and it has held "
-                + $"entry {mark.Index}: its directory is a copy or a restored backup");
-        }
-
-        mark = mark.Furthest(new LogMark(register.Held, process));
-        if (row is not null)
-        {
-            bool retry = row.Boots == register.Boots && row.Nonce == register.Nonce && !register.Nonce.IsEmpty;
-            if (retry) return Ok();
-            if (register.Boots <= row.Boots)
-            {
-                return Refuse(ResultCode.ResultRefused,
-                    $"the replica of node {register.Node} has boot count {register.Boots}, and {row.Boots} is recorded: "
-                    + "its folder is a copy or a restored backup");
-            }
-        }
-
-        _rows.Put(KeySchema.Replica(register.Node, register.Incarnation), new ReplicaRow
-        {
-            Node = register.Node,
-            Incarnation = register.Incarnation,
-            Boots = register.Boots,
-            Nonce = register.Nonce,
-            Held = mark.Index,
-            HeldBy = mark.Process,
-        });
-        return Ok();
+        return behind is null ? null : Refuse(ResultCode.ResultConflict,
+            $"session {behind.Id} of node {behind.Node} still places by ring epoch {behind.Epoch}");
     }
 }
