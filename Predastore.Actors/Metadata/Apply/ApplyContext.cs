@@ -4,7 +4,7 @@ using Predastore.Actors.Metadata.Storage;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <summary>
-/// All that the appliers of replication, migration and sites may use while one command is applied: the rows, the command, its
+/// All that the applier of a topic, such as disks or replication, may use while a command is applied: the rows, the command, its
 /// clocks, and the operations of <see cref="IApplyCore"/>. The rules of <see cref="CommandApplier"/> bind them too.
 /// </summary>
 internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong index, IApplyCore core)
@@ -23,6 +23,10 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
 
     /// <summary>Changes of versions, for the audit log. Null unless replication, a migration or a restore makes them.</summary>
     public VersionChanges? Changes { get; } = command.Importer is null ? null : new VersionChanges();
+
+    public MasterKeyCommands MasterKeys => new(this);
+
+    public IdentityCommands Identities => new(this);
 
     public HistoryRecorder Rewind => field ??= new HistoryRecorder(this);
 

@@ -23,7 +23,7 @@ internal sealed partial class CommandApplier
             return exists;
         }
 
-        if (HeedWrapping([create.Key?.Blob]) is { } retired) return retired;
+        if (_context.MasterKeys.AdmitSecrets([create.Key?.Blob]) is { } retired) return retired;
         var row = new BucketRow
         {
             Name = create.Name,
@@ -68,7 +68,7 @@ internal sealed partial class CommandApplier
 
         if (CheckTargets(row, update.Notifications) is { } unknown) return unknown;
         if (update.Links is not null && _replication.CheckRules(row, update.Links) is { } unlinked) return unlinked;
-        if (HeedWrapping([update.AddKey?.Blob]) is { } retired) return retired;
+        if (_context.MasterKeys.AdmitSecrets([update.AddKey?.Blob]) is { } retired) return retired;
         row.Versioning = versioning;
         row.ObjectLock = objectLock;
         if (update.HasAcl) (row.Acl, row.Grants) = (update.Acl, null);

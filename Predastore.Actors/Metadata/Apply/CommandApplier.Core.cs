@@ -61,10 +61,4 @@ internal sealed partial class CommandApplier : IApplyCore
 
     bool IApplyCore.TryDeleteBucket(BucketRow bucket)
         => Delete(new DeleteBucket { Name = bucket.Name }).Code == ResultCode.ResultOk;
-
-    CommandResult? IApplyCore.AdmitSecrets(IEnumerable<ByteString?> wrapped) => HeedWrapping(wrapped);
-
-    void IApplyCore.DeleteIdentity(IdentityRow row) => DeleteIdentity(row);
-
-    void IApplyCore.MarkIdentitiesChanged() => NoteChange(_index, null);
 }

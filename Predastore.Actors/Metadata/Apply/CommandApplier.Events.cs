@@ -42,7 +42,7 @@ internal sealed partial class CommandApplier
             (told.Rule, told.MinioForm) = (rule.Id, rule.MinioForm);
             EventRows.Describe(told, bucket, row);
             add?.Invoke(told);
-            Enqueue(target, told);
+            Outboxes.Enqueue(target, told);
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed partial class CommandApplier
         // MinIO sends no test event, so its receivers do not know one.
         foreach (string target in update.Notifications.Rules.Where(rule => !rule.MinioForm).Select(rule => rule.Target).Distinct()
             .Order(StringComparer.Ordinal))
-            Enqueue(_rows.Target(target)!, NewEvent(bucket, EventNames.Test, NextPosition(), update.TestOrigin));
+            Outboxes.Enqueue(_rows.Target(target)!, NewEvent(bucket, EventNames.Test, NextPosition(), update.TestOrigin));
     }
 
     private TargetRow? TargetFor(BucketRow bucket, string name)

@@ -100,6 +100,8 @@ internal sealed partial class CommandApplier
 
     private LevelCommands Levels => new(_context, _sites);
 
+    private OutboxCommands Outboxes => new(_context);
+
     private CommandResult Run()
     {
         if (_command.WriteId == 0) return Dispatch();
@@ -156,16 +158,16 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.CollectGarbage => Collect(_command.CollectGarbage),
             Command.OpOneofCase.ExpandGarbage => Expand(_command.ExpandGarbage),
             Command.OpOneofCase.HealedPartition => Disks.Healed(_command.HealedPartition),
-            Command.OpOneofCase.ChangeIdentities => Change(_command.ChangeIdentities),
-            Command.OpOneofCase.UseMasterKey => Use(_command.UseMasterKey),
-            Command.OpOneofCase.WrapAnew => Wrap(_command.WrapAnew),
-            Command.OpOneofCase.RetireMasterKeys => Retire(_command.RetireMasterKeys),
+            Command.OpOneofCase.ChangeIdentities => _context.Identities.Change(_command.ChangeIdentities),
+            Command.OpOneofCase.UseMasterKey => _context.MasterKeys.Use(_command.UseMasterKey),
+            Command.OpOneofCase.WrapAnew => _context.MasterKeys.Wrap(_command.WrapAnew),
+            Command.OpOneofCase.RetireMasterKeys => _context.MasterKeys.Retire(_command.RetireMasterKeys),
             Command.OpOneofCase.CountUsage => Count(_command.CountUsage),
             Command.OpOneofCase.SetAccountQuota => Set(_command.SetAccountQuota),
-            Command.OpOneofCase.PutTarget => Put(_command.PutTarget),
-            Command.OpOneofCase.RemoveTarget => Remove(_command.RemoveTarget),
-            Command.OpOneofCase.SettleEvents => Settle(_command.SettleEvents),
-            Command.OpOneofCase.MoveOutbox => Move(_command.MoveOutbox),
+            Command.OpOneofCase.PutTarget => Outboxes.Put(_command.PutTarget),
+            Command.OpOneofCase.RemoveTarget => Outboxes.Remove(_command.RemoveTarget),
+            Command.OpOneofCase.SettleEvents => Outboxes.Settle(_command.SettleEvents),
+            Command.OpOneofCase.MoveOutbox => Outboxes.Move(_command.MoveOutbox),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
             Command.OpOneofCase.ChangeCompression => CompressionCommands.Apply(_context, _command.ChangeCompression),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),
@@ -192,7 +194,7 @@ internal sealed partial class CommandApplier
         _replication.Commit(result);
         _migration.Commit();
         _context.Rewind.Commit();
-        if (_command.Audit is not null) NoteChange(new IdentityTables(_rows.Now).Newest().Index, _command.Audit);
+        if (_command.Audit is not null) _context.Identities.Record(_command.Audit);
         return result;
     }
 

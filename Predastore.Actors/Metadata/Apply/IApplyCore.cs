@@ -64,15 +64,4 @@ internal interface IApplyCore
 
     /// <summary>False, with nothing written, if the bucket has versions or is being migrated.</summary>
     bool TryDeleteBucket(BucketRow bucket);
-
-    /// <summary>
-    /// Call it before secrets are stored. It refuses those under a retired master key, and notes those under a former one.
-    /// </summary>
-    CommandResult? AdmitSecrets(IEnumerable<ByteString?> wrapped);
-
-    /// <summary>Deletes an identity and its entry in the index of names.</summary>
-    void DeleteIdentity(IdentityRow row);
-
-    /// <summary>Makes the gateways drop the identities that they have cached.</summary>
-    void MarkIdentitiesChanged();
 }

@@ -24,7 +24,7 @@ internal static class RemoteCommands
         if (remote.NotForMigration
             && rows.Migrations().Exists(row => row.Move.Remote == remote.Name && row.Move.Phase < MigrationPhase.Sweeping))
             return InvalidState($"The remote {remote.Name} is being migrated. Only who may start migrations can change it.");
-        if (context.Core.AdmitSecrets(remote.Wrapped) is { } refusal)
+        if (context.MasterKeys.AdmitSecrets(remote.Wrapped) is { } refusal)
             return refusal;
         rows.Put(KeySchema.Remote(remote.Name), remote);
         if (previous is not null && previous.KeyId != remote.KeyId)

@@ -18,7 +18,7 @@ internal static class ReplicationKeyCommands
             return Refuse(ResultCode.ResultTaken, $"Another key has the name {key.Name}.");
         if (others.Count >= KeysMax)
             return InvalidState($"A cluster has at most {KeysMax} link keys. Revoke one first.");
-        if (context.Core.AdmitSecrets([key.Secret]) is { } refusal)
+        if (context.MasterKeys.AdmitSecrets([key.Secret]) is { } refusal)
             return refusal;
         key.CreatedMs = rows.ReplicationKey(key.Id)?.CreatedMs ?? context.TimeMs;
         rows.Put(KeySchema.ReplicationKey(key.Id), key);

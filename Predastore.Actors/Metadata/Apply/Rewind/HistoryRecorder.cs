@@ -169,7 +169,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
     private BucketRow Hide(BucketRow bucket, RewindRow state, string name)
     {
         // The row gets a new name, which a running master key rotation may have passed already.
-        context.Core.AdmitSecrets(bucket.Keys.Select(key => key.Blob));
+        context.MasterKeys.AdmitSecrets(bucket.Keys.Select(key => key.Blob));
         Clock.Mark();
         (state.Deleted, state.DeletedIndex) = (Clock.Now(), state.DeletedIndex == 0 ? context.Index : state.DeletedIndex);
         Store(state);

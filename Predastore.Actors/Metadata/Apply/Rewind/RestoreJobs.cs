@@ -37,7 +37,7 @@ internal sealed class RestoreJobs(ApplyContext context, ReplicationApplier repli
         if (plan.Target.Id == 0 || plan.Job.UndeletesBucket)
         {
             // The row gets a new name, which a running master key rotation may have passed already.
-            if (context.Core.AdmitSecrets(plan.Target.Keys.Select(key => key.Blob)) is { } retired)
+            if (context.MasterKeys.AdmitSecrets(plan.Target.Keys.Select(key => key.Blob)) is { } retired)
                 return retired;
             if (plan.Job.UndeletesBucket)
                 Undelete(plan.Target);

@@ -26,7 +26,7 @@ internal sealed class DroppedBuckets(ApplyContext context, ReplicationApplier re
 
         // A running master key rotation may have passed the new name already.
         if (context.HasFeature(Feature.Rewind))
-            context.Core.AdmitSecrets(bucket.Keys.Select(key => key.Blob));
+            context.MasterKeys.AdmitSecrets(bucket.Keys.Select(key => key.Blob));
 
         // No request can name a bucket with a slash.
         _rows.PutBucket(context.Rewind.OnBucketDropped(bucket, new BucketRow

@@ -20,7 +20,7 @@ internal sealed class RejoinedWrites(
         if (targets.Count == 0)
             return null;
         return targets.TrueForAll(IsUsable)
-            ? context.Core.AdmitSecrets(source.Keys.Select(key => key.Blob))
+            ? context.MasterKeys.AdmitSecrets(source.Keys.Select(key => key.Blob))
             : InvalidState("This site has another bucket with the name of the lost-and-found bucket.");
 
         bool IsUsable(BucketRow target) => target is { Name.Length: > 0, Uid: not null } && target.Name != source.Name

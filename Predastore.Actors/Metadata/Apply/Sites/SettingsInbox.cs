@@ -60,7 +60,7 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
     {
         List<Setting>? settings = ReadStaged(site.Inbox);
         DiscardPieces(site.Inbox, from: 0);
-        if (settings is null || context.Core.AdmitSecrets(settings.Select(SecretOf)) is not null)
+        if (settings is null || context.MasterKeys.AdmitSecrets(settings.Select(SecretOf)) is not null)
         {
             // Back at the mark that is in force, so the primary sends the pages again.
             site.Inbox = new SiteInbox { Staged = site.Settings?.Clone() };

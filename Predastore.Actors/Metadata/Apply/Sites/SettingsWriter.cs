@@ -43,7 +43,7 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
             if (identities.Find(row.Kind, row.Id) is not { } old)
                 continue;
             row.UsedMs = old.UsedMs;
-            context.Core.DeleteIdentity(old);
+            context.Identities.Delete(old);
             MarkAccountChanged(old.Account);
         }
 
@@ -55,7 +55,7 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
             MarkAccountChanged(row.Account);
         }
 
-        context.Core.MarkIdentitiesChanged();
+        context.Identities.MarkChanged();
     }
 
     private void MarkAccountChanged(string account)

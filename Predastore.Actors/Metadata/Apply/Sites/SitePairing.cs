@@ -24,7 +24,7 @@ internal sealed class SitePairing(
             return NoRemote(join.Remote);
         if (remote.RefusalAsSite is { } untrusted)
             return InvalidState(untrusted);
-        if (context.Core.AdmitSecrets([join.SessionKey]) is { } refusal)
+        if (context.MasterKeys.AdmitSecrets([join.SessionKey]) is { } refusal)
             return refusal;
 
         // Only below Feature.PairSessionsEnd can the key of an earlier pair still be there, and it is then kept.

@@ -5,48 +5,69 @@ using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>Identities: rows are written as they come, if nothing else in their account has changed since they were read.</content>
-internal sealed partial class CommandApplier
+/// <summary>
+/// Identities, and the audit trail that shares a row with them. Rows are written as they come, if nothing else in their account
+/// has changed since they were read.
+/// </summary>
+internal readonly struct IdentityCommands(ApplyContext context)
 {
-    private CommandResult Change(ChangeIdentities change)
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public CommandResult Change(ChangeIdentities change)
     {
         var identities = new IdentityTables(_rows.Now);
         if (identities.Changed(change.Account) != change.Expected)
             return Refuse(ResultCode.ResultConflict);
-        HashSet<(IdentityType, string)> moving = [.. change.Deletes.Select(name => (name.Kind, name.Id)), .. change.Puts.Select(row => (row.Kind, row.Id))];
+        (IdentityType Kind, string Id)[] touched =
+            [.. change.Deletes.Select(name => (name.Kind, name.Id)), .. change.Puts.Select(row => (row.Kind, row.Id))];
+        HashSet<(IdentityType, string)> moving = [.. touched];
         HashSet<(IdentityType, string)> names = [];
         foreach (IdentityRow row in change.Puts)
         {
             if (identities.Find(row.Kind, row.Id) is { } old && old.Account != change.Account)
                 return Refuse(ResultCode.ResultTaken, row.Id);
-            if (!names.Add((row.Kind, row.Folded)) || (identities.IdOf(change.Account, row.Kind, row.Folded) is { } other && !moving.Contains((row.Kind, other))))
+            if (!names.Add((row.Kind, row.Folded))
+                || (identities.IdOf(change.Account, row.Kind, row.Folded) is { } other && !moving.Contains((row.Kind, other))))
                 return Refuse(ResultCode.ResultTaken, row.Name);
         }
 
-        if (HeedWrapping(change.Puts.Select(row => row.Secret)) is { } retired)
+        if (context.MasterKeys.AdmitSecrets(change.Puts.Select(row => row.Secret)) is { } retired)
             return retired;
 
         // Old rows go first: names may change hands within a command.
-        foreach ((IdentityType kind, string id) in change.Deletes.Select(name => (name.Kind, name.Id)).Concat(change.Puts.Select(row => (row.Kind, row.Id))))
+        foreach ((IdentityType kind, string id) in touched)
         {
             if (identities.Find(kind, id) is { } old && old.Account == change.Account)
-                DeleteIdentity(old);
+                Delete(old);
         }
 
         foreach (IdentityRow row in change.Puts)
         {
             row.Account = change.Account;
-            row.Changed = _index;
+            row.Changed = context.Index;
             _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
             _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
         }
 
         byte[] changed = new byte[8];
-        BinaryPrimitives.WriteUInt64BigEndian(changed, _index);
+        BinaryPrimitives.WriteUInt64BigEndian(changed, context.Index);
         _rows.PutRaw(KeySchema.AccountChanged(change.Account), changed);
-        NoteChange(_index, change.Audit);
+        NoteChange(context.Index, change.Audit);
         return Ok();
     }
+
+    /// <summary>Deletes an identity and its entry in the index of names.</summary>
+    public void Delete(IdentityRow row)
+    {
+        _rows.Delete(KeySchema.Identity(row.Kind, row.Id));
+        _rows.Delete(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded));
+    }
+
+    /// <summary>Makes the gateways drop the identities that they have cached.</summary>
+    public void MarkChanged() => NoteChange(context.Index, null);
+
+    /// <summary>Writes the audit row of any command.</summary>
+    public void Record(AuditRow audit) => NoteChange(new IdentityTables(_rows.Now).Newest().Index, audit);
 
     private void NoteChange(ulong identitiesChanged, AuditRow? audit)
     {
@@ -60,14 +81,14 @@ internal sealed partial class CommandApplier
     {
         if (audit is null)
             return written;
-        (audit.Number, audit.TimeMs) = (written + 1, TimeMs);
+        (audit.Number, audit.TimeMs) = (written + 1, context.TimeMs);
         _rows.Put(_rows.FeatureLevel < Feature.AuditKinds ? KeySchema.Audit(audit.Number) : NextPlaceOf(audit), audit);
         return audit.Number;
     }
 
     private byte[] NextPlaceOf(AuditRow audit)
     {
-        AuditKind kind = audit.IsOfAdministrator ? AuditKind.Administration : _command.OpCase switch
+        AuditKind kind = audit.IsOfAdministrator ? AuditKind.Administration : context.Command.OpCase switch
         {
             Command.OpOneofCase.ChangeIdentities => AuditKind.Identities,
             Command.OpOneofCase.UpdateVersion => AuditKind.Objects,
@@ -78,11 +99,5 @@ internal sealed partial class CommandApplier
         BinaryPrimitives.WriteUInt64BigEndian(count, nth);
         _rows.PutRaw(KeySchema.AuditCount(kind), count);
         return KeySchema.Audit(kind, nth);
-    }
-
-    private void DeleteIdentity(IdentityRow row)
-    {
-        _rows.Delete(KeySchema.Identity(row.Kind, row.Id));
-        _rows.Delete(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded));
     }
 }

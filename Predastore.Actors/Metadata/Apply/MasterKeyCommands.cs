@@ -6,42 +6,49 @@ using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>
-/// Change of the master key. From the change on, the old key is a former one, and what is wrapped under it is wrapped anew. It is retired once a walk
-/// over all rows has found nothing under it, and nothing under it was written since. Nothing under a retired key is ever written again.
-/// </content>
-internal sealed partial class CommandApplier
+/// <summary>
+/// Rotation of the master key. From then on the old key is a former one, and what is wrapped under it is wrapped again. It is
+/// retired once a scan of all rows has found nothing under it, and nothing under it was written since. Nothing under a retired
+/// key is ever written again.
+/// </summary>
+internal readonly struct MasterKeyCommands(ApplyContext context)
 {
     /// <summary>Retired keys are remembered until there are more keys than this.</summary>
     private const int MasterKeysMax = 8;
 
-    private CommandResult Use(UseMasterKey use)
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public CommandResult Use(UseMasterKey use)
     {
         ClusterRow cluster = _rows.Cluster()!;
         if (use.Next.Fingerprint == cluster.KeyFingerprint) return new CommandResult { Cluster = cluster };
-        if (use.Current.Fingerprint != cluster.KeyFingerprint) return Refuse(ResultCode.ResultConflict, "another master key is in force by now");
-        List<MasterKeyRow> others = [.. cluster.MasterKeys.Where(key => key.Fingerprint != use.Next.Fingerprint && key.Fingerprint != use.Current.Fingerprint)];
+        if (use.Current.Fingerprint != cluster.KeyFingerprint)
+            return Refuse(ResultCode.ResultConflict, "another master key is in force by now");
+        List<MasterKeyRow> others = [.. cluster.MasterKeys
+            .Where(key => key.Fingerprint != use.Next.Fingerprint && key.Fingerprint != use.Current.Fingerprint)];
         if (others.Count(key => key.State == MasterKeyState.MasterKeyFormer) >= MasterKeysMax - 2)
             return Refuse(ResultCode.ResultInvalidState, "secrets are still wrapped under too many former master keys");
-        while (others.Count > MasterKeysMax - 2) others.RemoveAt(others.FindIndex(key => key.State == MasterKeyState.MasterKeyRetired));
-        (use.Current.State, use.Current.SinceMs) = (MasterKeyState.MasterKeyFormer, TimeMs);
-        (use.Next.State, use.Next.SinceMs) = (MasterKeyState.MasterKeyCurrent, TimeMs);
+        while (others.Count > MasterKeysMax - 2)
+            others.RemoveAt(others.FindIndex(key => key.State == MasterKeyState.MasterKeyRetired));
+        (use.Current.State, use.Current.SinceMs) = (MasterKeyState.MasterKeyFormer, context.TimeMs);
+        (use.Next.State, use.Next.SinceMs) = (MasterKeyState.MasterKeyCurrent, context.TimeMs);
         Assign(cluster.MasterKeys, [.. others, use.Current, use.Next]);
-        (cluster.KeyFingerprint, cluster.FormerWrapped) = (use.Next.Fingerprint, _index);
+        (cluster.KeyFingerprint, cluster.FormerWrapped) = (use.Next.Fingerprint, context.Index);
         _rows.PutCluster(cluster);
         return new CommandResult { Cluster = cluster };
     }
 
-    private CommandResult Wrap(WrapAnew wrap)
+    public CommandResult Wrap(WrapAnew wrap)
     {
         foreach (WrappedSecret item in wrap.Items)
         {
             if (item.BucketId != 0)
             {
                 BucketRow? bucket = _rows.Bucket(item.BucketId);
-                if (bucket?.Keys.FirstOrDefault(key => key.KeyVersion == item.KeyVersion && key.Blob == item.Blob) is not { } wrapped) continue;
+                var wrapped = bucket?.Keys.FirstOrDefault(key => key.KeyVersion == item.KeyVersion && key.Blob == item.Blob);
+                if (wrapped is null) continue;
                 wrapped.Blob = item.Renewed;
-                _rows.PutBucket(bucket);
+                _rows.PutBucket(bucket!);
             }
             else if (_rows.Remote(item.Remote) is { } remote && remote.Wrapped.Contains(item.Blob))
             {
@@ -68,7 +75,7 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private CommandResult Retire(RetireMasterKeys retire)
+    public CommandResult Retire(RetireMasterKeys retire)
     {
         ClusterRow cluster = _rows.Cluster()!;
         if (cluster.MasterKeys.All(key => key.State != MasterKeyState.MasterKeyFormer))
@@ -76,26 +83,30 @@ internal sealed partial class CommandApplier
         if (cluster.FormerWrapped > retire.Checked)
             return Refuse(ResultCode.ResultConflict, "something was wrapped under a former master key since");
         foreach (MasterKeyRow key in cluster.MasterKeys.Where(key => key.State == MasterKeyState.MasterKeyFormer))
-            (key.State, key.SinceMs) = (MasterKeyState.MasterKeyRetired, TimeMs);
+            (key.State, key.SinceMs) = (MasterKeyState.MasterKeyRetired, context.TimeMs);
         _rows.PutCluster(cluster);
         return new CommandResult { Cluster = cluster };
     }
 
-    // A node that has not heard of a change yet still wraps under the old key.
-    private CommandResult? HeedWrapping(IEnumerable<ByteString?> blobs)
+    /// <summary>
+    /// Call it before secrets are stored. It refuses those under a retired master key, and notes those under a former one,
+    /// which a node still uses until it hears of the rotation.
+    /// </summary>
+    public CommandResult? AdmitSecrets(IEnumerable<ByteString?> blobs)
     {
         ClusterRow cluster = _rows.Cluster()!;
         if (cluster.MasterKeys.Count == 0) return null;
-        HashSet<MasterKeyState> states = [.. blobs.Select(blob => StateOf(cluster, blob))];
+        HashSet<MasterKeyState?> states = [.. blobs.Select(blob => StateOf(cluster, blob))];
         if (states.Contains(MasterKeyState.MasterKeyRetired))
             return Refuse(ResultCode.ResultConflict, "it is wrapped under a master key that the cluster no longer uses");
         if (!states.Contains(MasterKeyState.MasterKeyFormer)) return null;
-        cluster.FormerWrapped = _index;
+        cluster.FormerWrapped = context.Index;
         _rows.PutCluster(cluster);
         return null;
     }
 
-    private static MasterKeyState StateOf(ClusterRow cluster, ByteString? blob) => blob is not null && KeyWrap.TryKeyIdOf(blob.Span, out ulong id)
-        ? cluster.MasterKeys.FirstOrDefault(key => key.Id == id || key.SecretsId == id)?.State ?? MasterKeyState.MasterKeyCurrent
-        : MasterKeyState.MasterKeyCurrent;
+    private static MasterKeyState? StateOf(ClusterRow cluster, ByteString? blob)
+        => blob is not null && KeyWrap.TryKeyIdOf(blob.Span, out ulong id)
+            ? cluster.MasterKeys.FirstOrDefault(key => key.Id == id || key.SecretsId == id)?.State
+            : null;
 }

@@ -3,8 +3,8 @@ using static Predastore.Actors.Metadata.Apply.CommandResults;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>Targets and their outboxes. The work of a command does not depend on how many events wait.</content>
-internal sealed partial class CommandApplier
+/// <summary>Targets and their outboxes. The work of a command does not depend on how many events wait.</summary>
+internal readonly struct OutboxCommands(ApplyContext context)
 {
     private const int TargetsMax = 64;
 
@@ -14,45 +14,51 @@ internal sealed partial class CommandApplier
     // A new event is at most so many times larger than an old one.
     private const int EventsDisplacedMax = 32;
 
-    private CommandResult Put(TargetRow target)
+    private readonly MetadataWriter _rows = context.Rows;
+
+    public CommandResult Put(TargetRow target)
     {
         if (_rows.Outbox(target.Name) is null && _rows.Outboxes().Count >= TargetsMax)
-            return Refuse(ResultCode.ResultInvalidState, $"A cluster has at most {TargetsMax} targets. Remove one first.");
-        if (HeedWrapping([target.Secrets]) is { } retired) return retired;
+            return InvalidState($"A cluster has at most {TargetsMax} targets. Remove one first.");
+        if (context.MasterKeys.AdmitSecrets([target.Secrets]) is { } retired) return retired;
         OutboxRow outbox = _rows.Outbox(target.Name) ?? new OutboxRow { Target = target.Name, Kept = 1, Waiting = 1, Next = 1 };
-        (outbox.Changed, outbox.Error) = (_index, "");
+        (outbox.Changed, outbox.Error) = (context.Index, "");
         _rows.Put(KeySchema.Target(target.Name), target);
         _rows.PutOutbox(outbox);
         return Ok();
     }
 
-    private CommandResult Remove(RemoveTarget remove)
+    public CommandResult Remove(RemoveTarget remove)
     {
         if (_rows.Target(remove.Name) is null) return Refuse(ResultCode.ResultNotFound);
         OutboxRow outbox = _rows.Outbox(remove.Name)!;
         if (outbox.WaitingCount > 0 && !remove.Force)
-            return Refuse(ResultCode.ResultInvalidState, $"{outbox.WaitingCount} events wait for the target {remove.Name}. Wait until they are sent, or drop them with --force.");
+        {
+            return InvalidState($"{outbox.WaitingCount} events wait for the target {remove.Name}. "
+                + "Wait until they are sent, or drop them with --force.");
+        }
+
         _rows.Delete(KeySchema.Target(remove.Name));
-        outbox.Changed = _index;
+        outbox.Changed = context.Index;
         DropBelow(outbox, outbox.Next);
         Sweep(outbox, isRemoved: true, EventsSweptMax);
         return Ok();
     }
 
-    private CommandResult Move(MoveOutbox move)
+    public CommandResult Move(MoveOutbox move)
     {
         if (_rows.Target(move.Target) is null) return Refuse(ResultCode.ResultNotFound);
         OutboxRow outbox = _rows.Outbox(move.Target)!;
         if (move.SkipThrough >= outbox.Next)
-            return Refuse(ResultCode.ResultInvalidState, $"There is no event {move.SkipThrough}. The newest one has the number {outbox.Next - 1}.");
+            return InvalidState($"There is no event {move.SkipThrough}. The newest one has the number {outbox.Next - 1}.");
         if (move.SkipThrough >= outbox.Waiting) DropBelow(outbox, move.SkipThrough + 1);
         if (move.BackTo > 0) WaitFrom(outbox, Math.Clamp(move.BackTo, outbox.Kept, outbox.Waiting));
-        outbox.Changed = _index;
+        outbox.Changed = context.Index;
         _rows.PutOutbox(outbox);
         return Ok();
     }
 
-    private CommandResult Settle(SettleEvents settle)
+    public CommandResult Settle(SettleEvents settle)
     {
         if (_rows.Outbox(settle.Target) is not { } outbox) return Refuse(ResultCode.ResultNotFound);
         if (outbox.Changed != settle.Changed || settle.SentBelow > outbox.Next) return Refuse(ResultCode.ResultConflict);
@@ -60,16 +66,17 @@ internal sealed partial class CommandApplier
         if (settle.SentBelow > outbox.Waiting)
         {
             outbox.Sent += settle.SentBelow - outbox.Waiting;
-            (outbox.SentMs, outbox.Error) = (TimeMs, "");
+            (outbox.SentMs, outbox.Error) = (context.TimeMs, "");
             WaitFrom(outbox, settle.SentBelow);
         }
 
-        // Age drops events only after a failure: neither a long stop of the cluster nor a wrong clock takes them from a target that works.
+        // Age drops events only after a failure: neither a long stop of the cluster nor a wrong clock takes them from a
+        // target that works.
         if (settle.Error.Length > 0 && target is not null)
         {
             (outbox.Failed, outbox.Error) = (outbox.Failed + 1, settle.Error);
-            long oldMs = _context.ExpiryTimeMs - (target.DaysMax * TimeSpan.MillisecondsPerDay);
-            for (int left = EventsSweptMax; left > 0 && outbox.WaitingCount > 0 && _rows.EventAt(outbox.Target, outbox.Waiting).TimeMs < oldMs; left--)
+            long oldMs = context.ExpiryTimeMs - (target.DaysMax * TimeSpan.MillisecondsPerDay);
+            for (int left = EventsSweptMax; left > 0 && outbox.WaitingCount > 0 && TimeOf(outbox, outbox.Waiting) < oldMs; left--)
                 DropBelow(outbox, outbox.Waiting + 1);
         }
 
@@ -77,7 +84,7 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private void Enqueue(TargetRow target, EventRow row)
+    public void Enqueue(TargetRow target, EventRow row)
     {
         OutboxRow outbox = _rows.Outbox(target.Name)!;
         (row.Number, row.BytesBefore) = (outbox.Next++, outbox.Bytes);
@@ -95,15 +102,18 @@ internal sealed partial class CommandApplier
         WaitFrom(outbox, number);
     }
 
-    private void WaitFrom(OutboxRow outbox, ulong number)
-        => (outbox.Waiting, outbox.BytesDone) = (number, number == outbox.Next ? outbox.Bytes : _rows.EventAt(outbox.Target, number).BytesBefore);
+    private void WaitFrom(OutboxRow outbox, ulong number) => (outbox.Waiting, outbox.BytesDone)
+        = (number, number == outbox.Next ? outbox.Bytes : _rows.EventAt(outbox.Target, number).BytesBefore);
+
+    private long TimeOf(OutboxRow outbox, ulong number) => _rows.EventAt(outbox.Target, number).TimeMs;
 
     // Deletes done events that are kept no longer, and stores the outbox.
     private void Sweep(OutboxRow outbox, bool isRemoved, int limit)
     {
+        long keptFromMs = context.TimeMs - OutboxRow.KeptMsMax;
         for (; limit > 0 && outbox.Kept < outbox.Waiting; limit--)
         {
-            if (!isRemoved && outbox.Kept >= outbox.KeptFrom && _rows.EventAt(outbox.Target, outbox.Kept).TimeMs >= TimeMs - OutboxRow.KeptMsMax) break;
+            if (!isRemoved && outbox.Kept >= outbox.KeptFrom && TimeOf(outbox, outbox.Kept) >= keptFromMs) break;
             _rows.Delete(KeySchema.Event(outbox.Target, outbox.Kept++));
         }
 
