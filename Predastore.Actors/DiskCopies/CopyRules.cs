@@ -53,7 +53,22 @@ internal static class CopyRules
 
     /// <summary>True if a new snapshot would be much smaller than this complete copy, or much faster to restore.</summary>
     public static bool IsWorthCompacting(ManagedCopy copy, ClusterView cluster)
-        => IsWorthCompacting(copy.Stored, cluster.Counters.StoredVersions, copy.Disk.Budget);
+    {
+        // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is
+        // as compact as a snapshot, and is only replaced to bound the time of a restore.
+        (ulong versions, SpaceBudget budget) = (cluster.Counters.StoredVersions, copy.Disk.Budget);
+        (long rows, long log, ulong before) = (copy.Stored.RowsBytes, copy.Stored.Log.Bytes, copy.Stored.Manifest!.Versions);
+        if (rows + log < Math.Clamp(budget.Space.TotalBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
+            return false;
+        ulong written = WrittenTo(copy.Stored);
+        bool isInTheWay = !budget.Allows(SpaceUse.Garbage) && budget.Room(SpaceUse.Shards) < 4 * (rows + log);
+        if (isInTheWay && versions < (log > rows / 8 ? written : before) / 8 * 7)
+            return true;
+        bool isMostlyOverwritten = log > rows && written > 2 * versions;
+        bool isMostlyDeleted = versions < before / 4;
+        bool isSlowToReplay = log > Math.Max(LongLogBytes, 4 * rows);
+        return isMostlyOverwritten || isMostlyDeleted || isSlowToReplay;
+    }
 
     /// <summary>True if a new snapshot would probably fit on the disk once this complete copy is gone.</summary>
     public static bool MakesEnoughRoom(ManagedCopy copy, ClusterView cluster)
@@ -65,21 +80,4 @@ internal static class CopyRules
 
     // An upper bound of the versions in a copy, including those that were deleted since.
     private static ulong WrittenTo(StoredCopy copy) => copy.Manifest!.Versions + (copy.End.Index - copy.Start.Index);
-
-    // Each case needs changes in proportion to the snapshot, so the cost follows the rate of change. A log of new objects is as
-    // compact as a snapshot, and is only replaced to bound the time of a restore.
-    private static bool IsWorthCompacting(StoredCopy copy, ulong versions, SpaceBudget budget)
-    {
-        (long rows, long log, ulong before) = (copy.RowsBytes, copy.Log.Bytes, copy.Manifest!.Versions);
-        if (rows + log < Math.Clamp(budget.Space.TotalBytes / 200, CompactedFromBytesMin, CompactedFromBytesMax))
-            return false;
-        ulong written = WrittenTo(copy);
-        bool isInTheWay = !budget.Allows(SpaceUse.Garbage) && budget.Room(SpaceUse.Shards) < 4 * (rows + log);
-        if (isInTheWay && versions < (log > rows / 8 ? written : before) / 8 * 7)
-            return true;
-        bool isMostlyOverwritten = log > rows && written > 2 * versions;
-        bool isMostlyDeleted = versions < before / 4;
-        bool isSlowToReplay = log > Math.Max(LongLogBytes, 4 * rows);
-        return isMostlyOverwritten || isMostlyDeleted || isSlowToReplay;
-    }
 }

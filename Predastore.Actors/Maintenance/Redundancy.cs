@@ -42,9 +42,7 @@ public static class Redundancy
     public static bool HasUnreadable(ClusterView cluster, IReadOnlyDictionary<uint, long> lacking, IEnumerable<NodeReport> nodes)
     {
         IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
-        long elsewhere = nodes.SelectMany(node => node.Maintenance?.UnhealedShards ?? [])
-            .Where(disk => !lacking.ContainsKey(disk.Key)).Sum(disk => disk.Value);
-        bool areAllElsewhere = elsewhere >= shapes.Sum(rows => rows.Rows * rows.Shape.Lacks);
+        bool areAllElsewhere = QueuedBeyond(shapes, nodes, disk => !lacking.ContainsKey(disk)) <= 0;
         IEnumerable<ShapeCount> judged =
             shapes.Where(rows => areAllElsewhere || rows.Shape is { Lacks: 0 } or { HostsSpared: < 0 });
         return Without(cluster, judged, lacking, int.MaxValue).Any(group => group.Shape.HostsSpared < 0);
@@ -85,10 +83,14 @@ public static class Redundancy
         IReadOnlyList<ShapeCount> shapes = cluster.Shapes ?? [];
 
         // A shape already lacks its queued shards. If all of those are on these disks, they must not be subtracted twice.
-        long queuedThere = nodes.Sum(node => lacking.Keys.Sum(id => node.Maintenance?.UnhealedShards.GetValueOrDefault(id) ?? 0));
-        int lacksMax = queuedThere == shapes.Sum(rows => rows.Rows * rows.Shape.Lacks) ? lacking.Count : int.MaxValue;
+        int lacksMax = QueuedBeyond(shapes, nodes, lacking.ContainsKey) == 0 ? lacking.Count : int.MaxValue;
         return Without(cluster, shapes, lacking, lacksMax);
     }
+
+    // The queued shards that the reports do not place on the chosen disks; negative if the reports place more than that.
+    private static long QueuedBeyond(IEnumerable<ShapeCount> shapes, IEnumerable<NodeReport> nodes, Func<uint, bool> isChosen)
+        => shapes.Sum(rows => rows.Rows * rows.Shape.Lacks) - nodes.SelectMany(node => node.Maintenance?.UnhealedShards ?? [])
+            .Where(disk => isChosen(disk.Key)).Sum(disk => disk.Value);
 
     private static IEnumerable<(DataShape Shape, double Rows)> Without(
         ClusterView cluster, IEnumerable<ShapeCount> shapes, IReadOnlyDictionary<uint, long> lacking, int lacksMax)
