@@ -44,10 +44,8 @@ public sealed record SiteContext(
 
     internal static bool IsAccount(string fact) => fact.StartsWith(AccountFact, StringComparison.Ordinal);
 
-    internal ByteString Wrap(byte[] secret) => ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, secret));
-
     /// <summary>A new key for the session tokens of a pair, wrapped by the master key.</summary>
-    internal ByteString NewSessionKey() => Wrap(Entropy.Bytes(SessionKeyBytes));
+    internal ByteString NewSessionKey() => Masters.WrapSecret(Entropy.Bytes(SessionKeyBytes));
 
     /// <summary>Changes the site's row, unless the site epoch has changed since the view was read.</summary>
     /// <exception cref="SiteException">The state machine refuses the change.</exception>

@@ -134,7 +134,7 @@ public sealed partial class SiteControl
         {
             Id = ReplicationKeyRow.IdPrefix + Convert.ToHexString(Entropy.Bytes(idBytes)),
             Name = ReturnRemoteName,
-            Secret = context.Wrap(Encoding.ASCII.GetBytes(Convert.ToHexString(Entropy.Bytes(20)))),
+            Secret = context.Masters.WrapSecret(Encoding.ASCII.GetBytes(Convert.ToHexString(Entropy.Bytes(20)))),
             Site = true,
             Deletes = true,
             CreatedMs = context.NowMs,

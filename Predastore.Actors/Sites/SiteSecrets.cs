@@ -30,8 +30,7 @@ internal sealed class SiteSecrets : IDisposable
     public ByteString Export(ByteString stored) => UsePlaintext(
         () => _masters.Unwrap(KeyPurpose.StoredSecret, stored.Span), plain => ByteString.CopyFrom(_wrap.Wrap(plain)));
 
-    public ByteString Import(ByteString sent)
-        => UsePlaintext(() => Unwrap(sent), plain => ByteString.CopyFrom(_masters.Wrap(KeyPurpose.StoredSecret, plain)));
+    public ByteString Import(ByteString sent) => UsePlaintext(() => Unwrap(sent), plain => _masters.WrapSecret(plain));
 
     public void Export(IEnumerable<Setting> settings) => Rewrap(settings, Export);
 

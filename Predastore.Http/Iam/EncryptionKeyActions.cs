@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Xml.Linq;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Settings;
@@ -35,7 +34,7 @@ internal static class EncryptionKeyActions
         IdentityRow key = call.New(IdentityType.IdentityEncryptionKey, "", name);
         key.Id = name;
         byte[] secret = RandomNumberGenerator.GetBytes(InnerKey.SizeBytes);
-        key.Secret = ByteString.CopyFrom(call.Gate.Masters.Wrap(KeyPurpose.StoredSecret, secret));
+        key.Secret = call.Gate.Masters.WrapSecret(secret);
         CryptographicOperations.ZeroMemory(secret);
         call.Put(key);
         return [new XElement(Name, name)];

@@ -1,11 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.PolicyRows;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Iam;
 
@@ -69,7 +67,7 @@ internal static class KeyActions
         var key = new IdentityRow
         {
             Kind = IdentityType.IdentityKey, Id = id, Account = call.Account, Name = id, Owner = owner.Id, CreatedMs = call.NowMs,
-            Secret = ByteString.CopyFrom(call.Gate.Masters.Wrap(KeyPurpose.StoredSecret, bytes)),
+            Secret = call.Gate.Masters.WrapSecret(bytes),
         };
         CryptographicOperations.ZeroMemory(bytes);
         return (key, secret);

@@ -6,7 +6,6 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Requests;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Remotes;
 
@@ -56,9 +55,9 @@ internal sealed class AcceptedKeys(Gate gate)
             Site = request.Site,
             CreatedMs = gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         };
-        row.Secret = ByteString.CopyFrom(secret is null
-            ? gate.Masters.WrapAnew(row.Secret.Span)
-            : gate.Masters.Wrap(KeyPurpose.StoredSecret, Encoding.UTF8.GetBytes(secret)));
+        row.Secret = secret is null
+            ? ByteString.CopyFrom(gate.Masters.WrapAnew(row.Secret.Span))
+            : gate.Masters.WrapSecret(Encoding.UTF8.GetBytes(secret));
         row.AcceptsUntilMs = request.AheadUntil?.ToUnixTimeMilliseconds() ?? row.AcceptsUntilMs;
         if (hasScope)
         {

@@ -60,7 +60,7 @@ internal static class RemoteRows
         (row.KeyId, row.Secret) = (request.KeyId, WrapLine(request.Secret, "The secret", masters));
         row.SessionToken.Clear();
         row.SessionToken.AddRange(Encoding.ASCII.GetBytes(request.SessionToken ?? "").Chunk(KeyWrap.SecretBytesMax)
-            .Select(piece => ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, piece))));
+            .Select(piece => masters.WrapSecret(piece)));
     }
 
     /// <summary>
@@ -157,7 +157,7 @@ internal static class RemoteRows
         Require(
             bytes.Length is > 0 and <= KeyWrap.SecretBytesMax && !secret!.Any(char.IsControl),
             $"{what} must be one line of 1 to {KeyWrap.SecretBytesMax} bytes.");
-        return ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, bytes));
+        return masters.WrapSecret(bytes);
     }
 
     private static bool IsToken(string? text)

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 
@@ -24,6 +23,6 @@ internal static class VolumeRemote
     {
         Name = Name,
         Address = Address,
-        Secret = ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, "none"u8)),
+        Secret = masters.WrapSecret("none"u8),
     };
 }

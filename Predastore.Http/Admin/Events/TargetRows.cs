@@ -50,7 +50,7 @@ public static class TargetRows
         Require(secrets.CalculateSize() <= KeyWrap.SecretBytesMax,
             "The secret, the signing key and the query of the address are limited to about 1,000 bytes in total.");
         if (secrets.CalculateSize() > 0)
-            row.Secrets = ByteString.CopyFrom(masters.Wrap(KeyPurpose.StoredSecret, secrets.ToByteArray()));
+            row.Secrets = masters.WrapSecret(secrets.ToByteArray());
         return row;
     }
 

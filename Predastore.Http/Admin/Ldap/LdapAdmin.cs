@@ -1,11 +1,9 @@
 using System.Text;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Iam;
 using Predastore.Http.Identity.Ldap;
 using Predastore.Http.Requests;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Admin.Ldap;
 
@@ -31,11 +29,7 @@ public sealed class LdapAdmin(Gate gate, string account)
         change.Configuration.Check(change.BindPassword);
         IdentityRow row = change.Configuration.ToRow(account);
         if (change.BindPassword.Length > 0)
-        {
-            row.Secret = ByteString.CopyFrom(
-                gate.Masters.Wrap(KeyPurpose.StoredSecret, Encoding.UTF8.GetBytes(change.BindPassword)));
-        }
-
+            row.Secret = gate.Masters.WrapSecret(Encoding.UTF8.GetBytes(change.BindPassword));
         return row;
     }
 
