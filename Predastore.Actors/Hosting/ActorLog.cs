@@ -17,7 +17,6 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
 {
     private const string MessageReader = "Akka.Remote.EndpointReader";
     private const string ConnectionClosed = "Akka.Remote.EndpointDisassociatedException";
-    private const string ClusterEnded = "Cluster node must not be terminated";
     private const string OwnPrefix = "Predastore.";
     private const int SourcesMax = 256;
     private readonly BoundedCache<string, (ILogger, LineBudget)> _sources = new(SourcesMax);
@@ -47,7 +46,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         string name = line.LogClass.FullName ?? line.LogClass.Name;
         bool own = IsOwn(line);
         (ILogger log, LineBudget budget) = _sources.GetOrAdd(name, SourceOf, name);
-        LogLevel level = own ? OwnLevel(line.LogLevel()) : AkkaLevel(line);
+        LogLevel level = own ? OwnLevel(line.LogLevel()) : AkkaLevel(line, HasLeftCluster);
         if (!log.IsEnabled(level))
             return;
         string text = line.Message.ToString() ?? "";
@@ -73,6 +72,9 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         Log.Actor(log, level, dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)", null);
     }
 
+    private static bool HasLeftCluster()
+        => Context.System.TryGetExtension(out Akka.Cluster.Cluster cluster) && cluster.IsTerminated;
+
     private (ILogger, LineBudget) SourceOf(string name) => (_factory.CreateLogger(name), new LineBudget(TimeProvider.System));
 
     private static LogLevel OwnLevel(Akka.Event.LogLevel level) => level switch
@@ -84,7 +86,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
     };
 
     /// <summary>The level at which a line of Akka is written.</summary>
-    internal static LogLevel AkkaLevel(LogEvent line) => line.LogLevel() switch
+    internal static LogLevel AkkaLevel(LogEvent line, Func<bool> hasLeftCluster) => line.LogLevel() switch
     {
         // Akka has dropped a message that it could not read, because its sender runs another version.
         Akka.Event.LogLevel.WarningLevel when line.LogClass.FullName == MessageReader => LogLevel.Warning,
@@ -93,7 +95,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         _ when line.Cause?.GetType().FullName == ConnectionClosed => LogLevel.Debug,
 
         // The node stops so soon after its start that some actors of the cluster begin too late.
-        _ when line.Cause?.GetBaseException().Message == ClusterEnded => LogLevel.Debug,
+        _ when line.Cause is ActorInitializationException && hasLeftCluster() => LogLevel.Debug,
         Akka.Event.LogLevel.DebugLevel => LogLevel.Trace,
         Akka.Event.LogLevel.InfoLevel or Akka.Event.LogLevel.WarningLevel => LogLevel.Debug,
         _ => LogLevel.Warning,

@@ -14,10 +14,11 @@ public sealed class ActorLogSpecs
         // Akka keeps the type to itself.
         Type closed = typeof(RemoteActorRefProvider).Assembly.GetType("Akka.Remote.EndpointDisassociatedException", throwOnError: true)!;
         var cause = (Exception)Activator.CreateInstance(closed, "Disassociated")!;
-        Assert.Equal(LogLevel.Debug, ActorLog.AkkaLevel(Failure(cause)));
-        var late = new ActorInitializationException("Cluster node must not be terminated");
-        Assert.Equal(LogLevel.Debug, ActorLog.AkkaLevel(Failure(new ActorInitializationException("in PreStart", late))));
-        Assert.Equal(LogLevel.Warning, ActorLog.AkkaLevel(Failure(new InvalidOperationException("a fault"))));
+        Assert.Equal(LogLevel.Debug, ActorLog.AkkaLevel(Failure(cause), () => false));
+        Error late = Failure(new ActorInitializationException("in PreStart", new InvalidOperationException("any text")));
+        Assert.Equal(LogLevel.Debug, ActorLog.AkkaLevel(late, hasLeftCluster: () => true));
+        Assert.Equal(LogLevel.Warning, ActorLog.AkkaLevel(late, hasLeftCluster: () => false));
+        Assert.Equal(LogLevel.Warning, ActorLog.AkkaLevel(Failure(new InvalidOperationException("a fault")), () => true));
     }
 
     private static Error Failure(Exception cause) => new(cause, "akka://predastore/system/endpointManager", typeof(OneForOneStrategy), cause.Message);
