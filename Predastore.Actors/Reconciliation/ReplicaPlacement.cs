@@ -13,6 +13,9 @@ public static class ReplicaPlacement
     /// <summary>The number of replicas that a cluster of this many nodes gets.</summary>
     public static int CountFor(int nodes) => nodes switch { <= 2 => nodes, <= 4 => 3, _ => 5 };
 
+    /// <summary>Rounds down to an odd number, because an even one tolerates no more failures, and arises during a move.</summary>
+    public static int OddCount(int replicas) => (replicas - 1) | 1;
+
     internal static List<WantedNode> Choose(WantedCluster wanted, ObservedCluster observed)
     {
         List<WantedNode> candidates = [.. wanted.Nodes.Where(node => !node.IsLeaving && !node.IsReplicaRemoved)];
@@ -22,7 +25,7 @@ public static class ReplicaPlacement
         // A file with three replicas has four during a move, and still wants three. So it does when a leaving witness has
         // lost its vote before a successor was assigned.
         int usual = wanted.HasPlacedReplicas
-            ? (Math.Max(Assigned(wanted, observed), Math.Min(3, Listed(wanted))) - 1) | 1
+            ? OddCount(Math.Max(Assigned(wanted, observed), Math.Min(3, Listed(wanted))))
             : Math.Max(Recommended(wanted), Math.Min(3, candidates.Count(node => node.HasReplica)));
         int count = Math.Min(candidates.Count, Math.Max(Math.Max(usual, 1), candidates.Count(IsPinned)));
 

@@ -1,4 +1,6 @@
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Reconciliation;
 
 namespace Predastore.Http.Admin;
 
@@ -81,9 +83,16 @@ public static class ClusterHealth
     internal static StorageStatus[] DisksInUse(ClusterStatus status)
         => [.. status.Storages.Where(storage => storage is { State: not DiskStates.Removed, Unused: false })];
 
-    // After a recovery, the other nodes become voters one by one. While a replica moves, one node too many has one.
+    // After a recovery, the other nodes become voters one by one. Two replicas both vote.
     internal static int MissingVoters(ClusterStatus status)
-        => ((status.Nodes.Count(node => node.Replica is { Role: not ReplicaRoles.Removed }) - 1) | 1) - status.Raft.Voters;
+    {
+        int replicas = status.Nodes.Count(ShouldVote);
+        return (replicas == 2 ? replicas : ReplicaPlacement.OddCount(replicas)) - status.Raft.Voters;
+    }
+
+    // A witness cannot start without a replica, so it has an empty one even after its vote was removed for good.
+    private static bool ShouldVote(NodeStatus node) => node.Replica?.Role is not (null or ReplicaRoles.Removed)
+        && (node.Replica.Role is not ReplicaRoles.Waiting || node.Roles.Contains(NodeRoles.Storage));
 
     // An upload needs M+1 disks. If the ring survives the loss of a node, no node may get more than M shards.
     private static bool AllowUploads(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.CountBy(disk => disk.Node)
