@@ -98,7 +98,7 @@ internal sealed partial class CommandApplier
     }
 
     // A cursor steps over every deleted key that is not compacted yet, and all writes of the cluster would wait for that.
-    private bool HasVersions(BucketRow bucket)
+    public bool HasVersions(BucketRow bucket)
     {
         if (_rows.Counters().IsAllCounted && _rows.FeatureLevel >= Feature.EmptyByUsage)
             return _rows.BucketUsage(bucket.Id).Used is not { Objects: 0, DeleteMarkers: 0 };

@@ -2,29 +2,12 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata.Apply;
 
-/// <content>What the appliers of replication, migration, sites and rewind may call.</content>
+/// <content>The members of <see cref="IApplyCore"/> that the commands of this class do not use in the same form.</content>
 internal sealed partial class CommandApplier : IApplyCore
 {
     void IApplyCore.InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced) => InsertVersion(bucket, row, replaced);
 
-    void IApplyCore.AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest) => AddVersion(bucket, row, newest);
-
-    DeleteResult IApplyCore.DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item)
-        => DeleteCurrent(bucket, delete, item);
-
-    void IApplyCore.AddReference(VersionRow row) => AddReference(row);
-
-    void IApplyCore.DropReference(VersionRow row) => DropReference(row);
-
-    void IApplyCore.RemoveVersion(BucketRow bucket, VersionRow row) => RemoveVersion(bucket, row);
-
     void IApplyCore.EraseVersion(BucketRow bucket, VersionRow row) => EraseVersion(bucket, row);
-
-    CommandResult? IApplyCore.AttachData(BucketRow bucket, PutVersion put, VersionRow row) => TakeData(bucket, put, row);
-
-    CommandResult? IApplyCore.AttachData(BucketRow bucket, PutPart put, PartRow part) => TakeData(bucket, put, part);
-
-    CommandResult? IApplyCore.CheckQuota(BucketRow bucket, PutVersion put) => CheckQuota(bucket, put);
 
     void IApplyCore.EmitEvent(BucketRow bucket, VersionRow row, EventOrigin origin, string name, Action<EventRow>? addFields)
         => Tell(bucket, row, origin, null, name, addFields);
@@ -38,8 +21,6 @@ internal sealed partial class CommandApplier : IApplyCore
     ByteString IApplyCore.NewUploadId(UploadRow upload) => UploadIdAt(NextPosition(), upload);
 
     void IApplyCore.StoreParts(ByteString uploadId, List<PartRow> parts) => StoreParts(uploadId, parts);
-
-    void IApplyCore.DereferenceUpload(ByteString uploadId) => DereferenceUpload(uploadId);
 
     void IApplyCore.AddBucket(BucketRow bucket)
     {
@@ -56,8 +37,6 @@ internal sealed partial class CommandApplier : IApplyCore
         _context.Rewind.OnBucketChanged(bucket);
         _rows.PutBucket(bucket);
     }
-
-    bool IApplyCore.HasVersions(BucketRow bucket) => HasVersions(bucket);
 
     bool IApplyCore.TryDeleteBucket(BucketRow bucket)
         => Delete(new DeleteBucket { Name = bucket.Name }).Code == ResultCode.ResultOk;

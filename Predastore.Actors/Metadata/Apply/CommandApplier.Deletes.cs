@@ -30,7 +30,7 @@ internal sealed partial class CommandApplier
             ? null
             : Refuse(ResultCode.ResultConflict, "the bucket or an identity has changed");
 
-    private DeleteResult DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item)
+    public DeleteResult DeleteCurrent(BucketRow bucket, DeleteVersions delete, DeleteItem item)
     {
         if (!ValidKey(item.Key)) return new DeleteResult { Code = ResultCode.ResultInvalidArgument };
         VersionRow? newest = _rows.Newest(bucket, item.Key);

@@ -72,7 +72,7 @@ internal sealed partial class CommandApplier
         PartRow? replaced = _rows.Part(put.UploadId, part.Number);
         if (put.Link is not { Site: true } && CheckQuota(bucket, put, replaced) is { } full) return full;
         part.UploadId = put.UploadId;
-        if (TakeData(bucket, put, part) is { } wrong) return wrong;
+        if (AttachData(bucket, put, part) is { } wrong) return wrong;
         if (put.Link is null) part.ModifiedMs = Math.Max(TimeMs, replaced?.ModifiedMs ?? 0);
         if (replaced is not null) DropPartData(replaced);
         _rows.PutPart(part);
@@ -83,7 +83,7 @@ internal sealed partial class CommandApplier
     }
 
     // Gives the part the bytes that the command brings. Null, or the refusal with nothing written.
-    private CommandResult? TakeData(BucketRow bucket, PutPart put, PartRow part)
+    public CommandResult? AttachData(BucketRow bucket, PutPart put, PartRow part)
     {
         InlineData? inline = part.Inline;
         part.ClearData();
@@ -132,7 +132,7 @@ internal sealed partial class CommandApplier
     }
 
     /// <summary>Drops one version's reference to a completed upload.</summary>
-    private void DereferenceUpload(ByteString uploadId)
+    public void DereferenceUpload(ByteString uploadId)
     {
         if (_rows.Upload(uploadId) is not { } upload) return;
         if (upload.References > 1)

@@ -55,7 +55,7 @@ internal sealed partial class CommandApplier
         return Ok();
     }
 
-    private CommandResult? CheckQuota(BucketRow bucket, PutVersion put)
+    public CommandResult? CheckQuota(BucketRow bucket, PutVersion put)
     {
         if (!Quotas.Bind(_rows, bucket)) return null;
         ulong size = put.Source is not null

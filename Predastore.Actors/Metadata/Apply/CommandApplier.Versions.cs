@@ -25,14 +25,14 @@ internal sealed partial class CommandApplier
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         if (CheckQuota(bucket, put) is { } full) return full;
         row.DeleteMarker = false;
-        if (TakeData(bucket, put, row) is { } wrong) return wrong;
+        if (AttachData(bucket, put, row) is { } wrong) return wrong;
         AddVersion(bucket, row, newest);
         TellCreated(bucket, row, put.Origin);
         return new CommandResult { Version = WithoutData(row) };
     }
 
     // Gives the row the bytes that the command brings or names. Null, or the refusal with nothing written.
-    private CommandResult? TakeData(BucketRow bucket, PutVersion put, VersionRow row)
+    public CommandResult? AttachData(BucketRow bucket, PutVersion put, VersionRow row)
     {
 
         InlineData? inline = row.Inline;
@@ -134,7 +134,7 @@ internal sealed partial class CommandApplier
     /// Stores a version whose data is referenced already: position, null flag, times and default retention by the bucket's state. The
     /// null version that it replaces loses its data afterwards.
     /// </summary>
-    private void AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest)
+    public void AddVersion(BucketRow bucket, VersionRow row, VersionRow? newest)
     {
         row.BucketId = bucket.Id;
         _made = NextPosition();
@@ -173,7 +173,7 @@ internal sealed partial class CommandApplier
         _context.Changes?.Added(bucket, row);
     }
 
-    private void RemoveVersion(BucketRow bucket, VersionRow row)
+    public void RemoveVersion(BucketRow bucket, VersionRow row)
     {
         _migration.OnVersionRemoved(bucket, row);
         EraseVersion(bucket, row);
@@ -190,7 +190,7 @@ internal sealed partial class CommandApplier
         CountVersion(bucket, row, -1);
     }
 
-    private void AddReference(VersionRow row)
+    public void AddReference(VersionRow row)
     {
         _rows.Counters().Bytes += row.Inline?.Size ?? 0;
         if (!row.DataId.IsEmpty && _rows.Data(row.DataId) is { } data) Reference(data);
@@ -202,7 +202,7 @@ internal sealed partial class CommandApplier
         }
     }
 
-    private void DropReference(VersionRow row)
+    public void DropReference(VersionRow row)
     {
         switch (row.DataCase)
         {
