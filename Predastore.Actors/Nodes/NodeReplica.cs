@@ -32,7 +32,7 @@ internal sealed class NodeReplica : IDisposable
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
     private readonly FolderWatch _watch;
-    private readonly ReplicaCopies? _copies;
+    private readonly NodeMirror? _copies;
     private readonly string? _sharedDisk;
     private readonly ConcurrentDictionary<string, string> _fileSystems = [];
 
@@ -165,7 +165,7 @@ internal sealed class NodeReplica : IDisposable
     public string Outlook { get; set; } = "";
 
     /// <summary>The mirror on this node's disks; null if it has none.</summary>
-    public ReplicaCopies? Copies => _copies;
+    public NodeMirror? Copies => _copies;
 
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }
@@ -296,10 +296,10 @@ internal sealed class NodeReplica : IDisposable
     private string WithOutlook(string reason)
         => reason.Length == 0 || Outlook is "" ? reason : $"{reason.TrimEnd('.')}. {Outlook}.";
 
-    private ReplicaCopies? OpenCopies(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
+    private NodeMirror? OpenCopies(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
     {
         WasRolledBack = Replacement.Finish();
-        var copies = ReplicaCopies.Open(settings, folder, disk, databases);
+        var copies = NodeMirror.Open(settings, folder, disk, databases);
         if (copies is null)
             JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
         return copies;

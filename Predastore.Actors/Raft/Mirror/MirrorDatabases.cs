@@ -37,7 +37,7 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
     public IOrderedKv Open(string directory, OrderedKvOptions options)
     {
         string? name = set.Inside(directory);
-        if (name != CopyFiles.Journal && Path.GetDirectoryName(name) != CopyFiles.State)
+        if (name != MirrorFiles.Journal && Path.GetDirectoryName(name) != MirrorFiles.State)
             return databases.Open(name is null ? directory : set.Primary[name], options);
 
         while (true)
@@ -45,7 +45,7 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
             int members = set.Members.Count;
             try
             {
-                return name == CopyFiles.Journal
+                return name == MirrorFiles.Journal
                     ? _journal = new MirroredJournal(set, databases, options)
                     : OpenState(name!, options);
             }
@@ -63,7 +63,7 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
         databases.Delete(name is null ? directory : members[0][name]);
 
         // A snapshot of the leader replaces the state on all members, and the name of a discarded one is used again.
-        foreach (MirrorPlace place in Path.GetDirectoryName(name) == CopyFiles.State ? members.Skip(1) : [])
+        foreach (MirrorPlace place in Path.GetDirectoryName(name) == MirrorFiles.State ? members.Skip(1) : [])
         {
             Task deleting = place.Queue.Call(() => databases.Delete(place[name!]));
             Task.WaitAny([deleting], patience);

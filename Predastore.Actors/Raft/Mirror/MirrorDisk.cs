@@ -63,7 +63,7 @@ internal sealed class MirrorDisk(MirrorSet set) : IDisk
     }
 
     private string? Shared(string path, bool isFolder) => set.Inside(path) is { } name
-        && (isFolder ? name : Path.GetDirectoryName(name)) is "" or CopyFiles.Journal ? name : null;
+        && (isFolder ? name : Path.GetDirectoryName(name)) is "" or MirrorFiles.Journal ? name : null;
 
     private string OnPrimary(string path) => set.Inside(path) is { } name ? set.Primary[name] : path;
 

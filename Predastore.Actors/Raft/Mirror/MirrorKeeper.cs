@@ -24,7 +24,7 @@ internal sealed record MirrorWish(ulong Replica, Guid? Cluster, int Copies, int 
 /// </summary>
 internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, TimeSpan patience, TimeProvider time)
 {
-    private const string ProbeName = CopyStamp.FileName + ".probe";
+    private const string ProbeName = MirrorStamp.FileName + ".probe";
 
     private static readonly TimeSpan RetryMax = TimeSpan.FromMinutes(10);
 
@@ -77,8 +77,8 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         if (wish.Avoids(place) && !set.Members.Contains(place))
             return;
         bool isWhole = wish.Cluster is null || !set.Members.Contains(place)
-            || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])));
-        if (!isWhole || CopyStamp.Read(Disk, place.Folder)?.Self != place.Id)
+            || (Disk.Exists(place[IdentityFile.Name]) && Disk.Exists(RocksKvFactory.MarkOf(place[MirrorFiles.Journal])));
+        if (!isWhole || MirrorStamp.Read(Disk, place.Folder)?.Self != place.Id)
             throw new IOException($"{place.Folder} has disappeared, or cannot be read");
     }
 
@@ -135,7 +135,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         if (databases.Running is not { } state || !IsFree(place))
             return;
         Count(place);
-        OldCopies.VerifySuccessor(state, cancel);
+        StaleMirrors.VerifySuccessor(state, cancel);
         long flushes = state.Flushes;
         // The first pass copies nearly everything while the replica goes on flushing.
         if (!Run(place, RetryMax, () => Clear(place, wish, state, state.Name)) || !CopyState())
@@ -167,11 +167,11 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             bool isWhole = Run(place, 4 * patience, () =>
             {
                 // The journal is about to name a received state, which only the earlier members have.
-                if (state is not null && Disk.List(set.Primary[CopyFiles.State]).Count(
-                    name => Disk.Exists(RocksKvFactory.MarkOf(Path.Combine(set.Primary[CopyFiles.State], name)))) > 1)
+                if (state is not null && Disk.List(set.Primary[MirrorFiles.State]).Count(
+                    name => Disk.Exists(RocksKvFactory.MarkOf(Path.Combine(set.Primary[MirrorFiles.State], name)))) > 1)
                     throw new IOException($"{place.Folder} waits until a snapshot is installed");
-                foreach (string name in CopyFiles.Small(Disk, set.Primary))
-                    CopyFiles.Copy(Disk, name, set.Primary, place);
+                foreach (string name in MirrorFiles.Small(Disk, set.Primary))
+                    MirrorFiles.Copy(Disk, name, set.Primary, place);
                 journal?.CopyTo(place);
             });
             if (isWhole)
@@ -188,14 +188,14 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
         foreach (MirrorPlace place in set.Places.Except(set.Members).Where(place => place.Id != 0 && IsFree(place)))
         {
             bool hasCopy = false;
-            if (wish.Avoids(place) || !Run(place, patience, () => hasCopy = OldCopies.IsAt(Disk, place)))
+            if (wish.Avoids(place) || !Run(place, patience, () => hasCopy = StaleMirrors.IsAt(Disk, place)))
                 continue;
             if (hasCopy && verified is null)
             {
                 if (databases.Running is not { } state || !IsDue(place))
                     continue;
                 Count(place);
-                OldCopies.VerifySuccessor(state, cancel);
+                StaleMirrors.VerifySuccessor(state, cancel);
                 verified = state;
             }
 
@@ -205,7 +205,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
                 place.Id = 0;
             Run(place, RetryMax, () =>
             {
-                Disk.DeleteFile(place[CopyStamp.FileName]);
+                Disk.DeleteFile(place[MirrorStamp.FileName]);
                 if (!Disk.List(place.Folder).Any(name => Directory.Exists(place[name])))
                     Disk.DeleteDirectory(place.Folder);
             });
@@ -214,8 +214,8 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
 
     private void Clear(MirrorPlace place, MirrorWish wish, MirroredState? verified, string? keptState)
     {
-        OldCopies.Preserve(Disk, place, wish.Replica, verified);
-        CopyFiles.Clear(Disk, place, keptState);
+        StaleMirrors.Preserve(Disk, place, wish.Replica, verified);
+        MirrorFiles.Clear(Disk, place, keptState);
     }
 
     private bool IsFree(MirrorPlace place) => !place.IsStuck && databases.States.All(state => state.Place != place);

@@ -1,7 +1,7 @@
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>The copies that a voter has on its own drives, and how many it could have.</summary>
-internal readonly record struct VoterCopies(uint Node, int Copies, int Possible);
+internal readonly record struct VoterMirrors(uint Node, int Copies, int Possible);
 
 /// <summary>
 /// Decides which voters mirror their replica. A voter fails only with all its copies, so the quorum is as strong as its weakest
@@ -14,9 +14,9 @@ public static class MirrorPlan
     public static int DisksSpared(IReadOnlyCollection<int> copies) => copies.Order().Take((copies.Count + 1) / 2).Sum() - 1;
 
     /// <summary>The copies that a voter should have. It keeps surplus ones until the other voters have theirs.</summary>
-    internal static int CopiesOf(uint node, IEnumerable<VoterCopies> all, int parity)
+    internal static int CopiesOf(uint node, IEnumerable<VoterMirrors> all, int parity)
     {
-        VoterCopies[] voters = [.. all.OrderBy(voter => voter.Node)];
+        VoterMirrors[] voters = [.. all.OrderBy(voter => voter.Node)];
         int[] plan = [.. voters.Select(voter => Math.Clamp(voter.Possible, 1, parity + 1))];
         int goal = Math.Min(parity, DisksSpared(plan));
         for (int level = parity + 1; level > 1; level--)

@@ -12,7 +12,7 @@ internal sealed class MirrorSet : IDisposable
 {
     private readonly TimeSpan _patience;
     private volatile MirrorPlace[] _members;
-    private CopyStamp? _stamp;
+    private MirrorStamp? _stamp;
     private bool _isStampOld;
     private volatile MirrorPlace? _adding;
 
@@ -20,7 +20,7 @@ internal sealed class MirrorSet : IDisposable
     /// <param name="places">The replica's own folder first. Those with a stamp have their id.</param>
     /// <param name="newest">Null if there are no stamps yet: then the own folder is the only member.</param>
     /// <param name="patience">How much longer than the fastest member another may take.</param>
-    public MirrorSet(IDisk disk, MirrorPlace[] places, CopyStamp? newest, TimeSpan patience)
+    public MirrorSet(IDisk disk, MirrorPlace[] places, MirrorStamp? newest, TimeSpan patience)
     {
         (Disk, Places, _stamp, _patience) = (disk, places, newest, patience);
         _members = newest is null ? [places[0]] : [.. places.Where(place => newest.Members.Contains(place.Id))];
@@ -47,10 +47,10 @@ internal sealed class MirrorSet : IDisposable
     /// <summary>The member that is read, and that runs the state.</summary>
     public MirrorPlace Primary => _members[0];
 
-    /// <inheritdoc cref="CopyStamp.Replica"/>
+    /// <inheritdoc cref="MirrorStamp.Replica"/>
     public ulong Replica { get; set; }
 
-    /// <inheritdoc cref="CopyStamp.Needed"/>
+    /// <inheritdoc cref="MirrorStamp.Needed"/>
     public int Needed { get; set; }
 
     public static ulong NewId() => Math.Max(1, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))));
@@ -169,9 +169,9 @@ internal sealed class MirrorSet : IDisposable
             for (_isStampOld = true; _isStampOld;)
             {
                 MirrorPlace[] stamped = Stamped();
-                CopyStamp next = _stamp = new CopyStamp(
+                MirrorStamp next = _stamp = new MirrorStamp(
                     Replica, (_stamp?.Epoch ?? 0) + 1, Math.Min(Needed, stamped.Length), [.. _members.Select(place => place.Id)],
-                    [NewId(), .. _stamp?.Lineage.Take(CopyStamp.LineageMax - 1) ?? []]);
+                    [NewId(), .. _stamp?.Lineage.Take(MirrorStamp.LineageMax - 1) ?? []]);
                 _isStampOld = !Spread(stamped, next) || !Spread(stamped, next with { IsSettled = true });
             }
         }
@@ -186,12 +186,12 @@ internal sealed class MirrorSet : IDisposable
                 return;
             Check(place =>
             {
-                if (CopyStamp.Read(Disk, place.Folder)?.Epoch == _stamp.Epoch)
+                if (MirrorStamp.Read(Disk, place.Folder)?.Epoch == _stamp.Epoch)
                     return;
                 _isStampOld = true;
 
                 // The mount point of a disk that is gone must get no stamp.
-                if (!Disk.Exists(place[CopyStamp.FileName]) && !Disk.Exists(place[IdentityFile.Name]))
+                if (!Disk.Exists(place[MirrorStamp.FileName]) && !Disk.Exists(place[IdentityFile.Name]))
                     throw new IOException($"{place.Folder} has disappeared");
             });
         }
@@ -205,7 +205,7 @@ internal sealed class MirrorSet : IDisposable
 
     private MirrorPlace[] Stamped() => [.. Places.Where(place => place.Id != 0)];
 
-    private bool Spread(MirrorPlace[] places, CopyStamp stamp)
+    private bool Spread(MirrorPlace[] places, MirrorStamp stamp)
     {
         Dictionary<MirrorPlace, Exception> failed = Try(
             places, place => (stamp with { Self = place.Id }).Write(Disk, place.Folder));

@@ -46,7 +46,7 @@ internal sealed class MirroredJournal : IOrderedKv
     {
         _copies[place].Write(batch, sync);
         // Open files go on taking writes after their folder is gone.
-        if (sync && _set.Members.Count > 1 && !_set.Disk.Exists(RocksKvFactory.MarkOf(place[CopyFiles.Journal])))
+        if (sync && _set.Members.Count > 1 && !_set.Disk.Exists(RocksKvFactory.MarkOf(place[MirrorFiles.Journal])))
             throw new IOException($"{place.Folder} has disappeared");
     });
 
@@ -64,11 +64,11 @@ internal sealed class MirroredJournal : IOrderedKv
     /// <summary>Gives a place that is about to become a member the journal. Another thread holds the gate meanwhile.</summary>
     public void CopyTo(MirrorPlace place)
     {
-        IOrderedKv copy = _databases.Open(place[CopyFiles.Journal], _options);
+        IOrderedKv copy = _databases.Open(place[MirrorFiles.Journal], _options);
         try
         {
             Match(_copies[_set.Primary], copy);
-            CopyFiles.Copy(_set.Disk, Path.Combine(CopyFiles.Journal, JournalEnd.FileName), _set.Primary, place);
+            MirrorFiles.Copy(_set.Disk, Path.Combine(MirrorFiles.Journal, JournalEnd.FileName), _set.Primary, place);
             _copies[place] = copy;
         }
         catch
@@ -106,7 +106,7 @@ internal sealed class MirroredJournal : IOrderedKv
         var isMarked = new ConcurrentDictionary<MirrorPlace, bool>();
         _set.Each(place =>
         {
-            IOrderedKv copy = _copies[place] = _databases.Open(place[CopyFiles.Journal], _options);
+            IOrderedKv copy = _copies[place] = _databases.Open(place[MirrorFiles.Journal], _options);
             batches[place] = JournalRows.BatchesOf(copy.Get(JournalRows.BatchesKey));
             isMarked[place] = copy.Get(JournalRows.MarkerKey) is not null;
         });

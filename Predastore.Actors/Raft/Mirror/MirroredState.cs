@@ -102,10 +102,10 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
                 set.Disk.CreateDirectory(place[Outgoing]);
                 RocksCheckpoint.Save((RocksKv)inner, folder);
             });
-            TableCopy[] copies =
-                [.. others.Select(other => new TableCopy(set.Disk, folder, AtSource, other, name, areMembers, cancel))];
+            MirrorTransfer[] copies =
+                [.. others.Select(other => new MirrorTransfer(set.Disk, folder, AtSource, other, name, areMembers, cancel))];
             List<(MirrorPlace Place, Exception Error)> failed = [];
-            foreach ((TableCopy copy, MirrorPlace other) in copies.Zip(others))
+            foreach ((MirrorTransfer copy, MirrorPlace other) in copies.Zip(others))
             {
                 if (copy.Wait(patience) is { } error)
                     failed.Add((other, error));

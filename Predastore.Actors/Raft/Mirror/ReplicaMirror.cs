@@ -32,7 +32,7 @@ public sealed record MirrorSettings(string Folder, IReadOnlyList<string> Disks)
 
     /// <summary>True if one of these disks knows of copies.</summary>
     public static bool IsOn(IEnumerable<string> disks)
-        => disks.Any(disk => File.Exists(Path.Combine(CopyOn(disk), CopyStamp.FileName)));
+        => disks.Any(disk => File.Exists(Path.Combine(CopyOn(disk), MirrorStamp.FileName)));
 }
 
 /// <summary>
@@ -59,11 +59,11 @@ internal sealed class ReplicaMirror : IDisposable
             .. settings.Disks.Where(folder => folder != settings.SharedDisk)
                 .Select(folder => new MirrorPlace(MirrorSettings.CopyOn(folder), folder)),
         ];
-        (string Folder, CopyStamp? Stamp)[] found =
-            [.. places.Select(place => (place.Folder, CopyStamp.Read(disk, place.Folder)))];
+        (string Folder, MirrorStamp? Stamp)[] found =
+            [.. places.Select(place => (place.Folder, MirrorStamp.Read(disk, place.Folder)))];
         ulong? own = IdentityOf(disk, databases, places[0])?.Incarnation;
-        CopyStamp? newest = own is null && settings.IsNewReplica ? null : CopyChoice.Newest(found, own, settings.DeclaredLost);
-        foreach ((MirrorPlace place, (_, CopyStamp? stamp)) in places.Zip(found))
+        var newest = own is null && settings.IsNewReplica ? null : MirrorChoice.Newest(found, own, settings.DeclaredLost);
+        foreach ((MirrorPlace place, (_, MirrorStamp? stamp)) in places.Zip(found))
         {
             place.Id = stamp is not null && stamp.Replica == newest?.Replica ? stamp.Self : 0;
             place.IsSuspect = stamp is null && newest is not null;
@@ -170,15 +170,15 @@ internal sealed class ReplicaMirror : IDisposable
         MirrorPlace source = _set.Members.MaxBy(place => IdentityOf(disk, databases, place)?.Boots ?? 0)!;
 
         // If every member has a damaged file, none may overwrite the files that are sound on the others.
-        bool isSound = IdentityOf(disk, databases, source) is not null || !disk.Exists(source[CopyFiles.State]);
-        string[] names = _set.Members.Count > 1 && isSound ? [.. CopyFiles.Small(disk, source)] : [];
+        bool isSound = IdentityOf(disk, databases, source) is not null || !disk.Exists(source[MirrorFiles.State]);
+        string[] names = _set.Members.Count > 1 && isSound ? [.. MirrorFiles.Small(disk, source)] : [];
         _set.Each(place =>
         {
-            JournalRewrite.Resume(disk, place[CopyFiles.Journal]);
-            foreach (string name in place == _set.Primary ? [MirroredState.Outgoing] : CopyFiles.Caches(disk, place))
+            JournalRewrite.Resume(disk, place[MirrorFiles.Journal]);
+            foreach (string name in place == _set.Primary ? [MirroredState.Outgoing] : MirrorFiles.Caches(disk, place))
                 disk.DeleteDirectory(place[name]);
             foreach (string name in place == source ? [] : names)
-                CopyFiles.Copy(disk, name, source, place);
+                MirrorFiles.Copy(disk, name, source, place);
         });
     }
 }

@@ -98,7 +98,7 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
     private void Move(string directory, byte[] request)
     {
         // The stamp goes last: without it, the rest of a mirror would count as a complete replica.
-        string[] paths = [.. CopyFiles.Entries(disk, directory).Append(CopyStamp.FileName)
+        string[] paths = [.. MirrorFiles.Entries(disk, directory).Append(MirrorStamp.FileName)
             .Select(name => Path.Combine(directory, name)).Where(disk.Exists)];
         if (paths.Length > 0)
             Quarantine.Move(disk, paths, TargetIn(directory, request));

@@ -92,9 +92,9 @@ internal sealed class HostStorage
         bool hasMoved = NeedsMove && TryMove(output);
         string db = StorePaths.DbOf(Home, _state.Node);
         if (Disks.InUse.Contains(Home))
-            CopyPlaces.MakeOwn(_disk, db, StorePaths.DiskOf(Home));
+            MirrorRelocation.MakeOwn(_disk, db, StorePaths.DiskOf(Home));
         foreach (string old in _found.Disks.Where(one => one.Works).Select(one => one.Path).Intersect(Own.Skip(1)))
-            CopyPlaces.MakeMirror(_disk, StorePaths.DbOf(old, _state.Node), StorePaths.DiskOf(old), db);
+            MirrorRelocation.MakeMirror(_disk, StorePaths.DbOf(old, _state.Node), StorePaths.DiskOf(old), db);
         if (_flags.IndexDirectory is { } index)
             _disk.CreateDurableDirectory(StorePaths.IndexesOf(index));
         return hasMoved;

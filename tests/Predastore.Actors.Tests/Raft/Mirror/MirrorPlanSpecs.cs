@@ -45,7 +45,7 @@ public sealed class MirrorPlanSpecs
 
     private static int[] Plan(int[] drives, int parity)
     {
-        VoterCopies[] voters = [.. drives.Select((possible, at) => new VoterCopies((uint)at, 1, possible))];
+        VoterMirrors[] voters = [.. drives.Select((possible, at) => new VoterMirrors((uint)at, 1, possible))];
         return [.. voters.Select(voter => MirrorPlan.CopiesOf(voter.Node, voters, parity))];
     }
 }

@@ -158,7 +158,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         Work(_replica);
         _replica.Keep();
         Assert.Equal([1, 2, 3], _replica.Members);
-        Assert.False(Directory.Exists(Path.Combine(MirrorSettings.CopyOn(_replica[0]), CopyFiles.State)));
+        Assert.False(Directory.Exists(Path.Combine(MirrorSettings.CopyOn(_replica[0]), MirrorFiles.State)));
 
         _replica.FullDisks = [];
         _replica.Keep();
@@ -206,7 +206,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
     {
         Begin(_replica);
         _replica.SlowDisks = [0];
-        string newState = Path.Combine(MirrorSettings.CopyOn(_replica[3]), CopyFiles.State);
+        string newState = Path.Combine(MirrorSettings.CopyOn(_replica[3]), MirrorFiles.State);
         _replica.Disk.Fault = call =>
         {
             if (call.Path.StartsWith(newState, StringComparison.Ordinal) && Path.GetFileName(call.Path) == "incoming")
@@ -298,7 +298,7 @@ public sealed class ReplicaMirrorSpecs : IDisposable
 
         Assert.Equal(4, _replica.Copies);
         Assert.All(_replica.Members, disk => Assert.Equal(
-            ["state-1"], _replica.Disk.List(Path.Combine(MirrorSettings.CopyOn(_replica[disk]), CopyFiles.State))));
+            ["state-1"], _replica.Disk.List(Path.Combine(MirrorSettings.CopyOn(_replica[disk]), MirrorFiles.State))));
         _replica.Stop();
         Away(0);
         _replica.Start();

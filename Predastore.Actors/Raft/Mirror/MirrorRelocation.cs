@@ -8,16 +8,16 @@ namespace Predastore.Actors.Raft.Mirror;
 /// own directory of a stopped replica changes disks, these renames keep every copy where a start looks for it. The stamps name
 /// no paths, so they still decide which copies are current.
 /// </summary>
-public static class CopyPlaces
+public static class MirrorRelocation
 {
     /// <summary>For the disk that has the own directory now. Of two copies, the dispensable one is quarantined.</summary>
     public static void MakeOwn(IDisk disk, string own, string dataDisk)
     {
         string mirror = MirrorSettings.CopyOn(dataDisk);
-        if (CopyStamp.Read(disk, mirror) is not { } mirrored)
+        if (MirrorStamp.Read(disk, mirror) is not { } mirrored)
             return;
-        CopyStamp? stamp = CopyStamp.Read(disk, own);
-        if (stamp?.Replica != mirrored.Replica && disk.Exists(Path.Combine(own, CopyFiles.Journal)))
+        MirrorStamp? stamp = MirrorStamp.Read(disk, own);
+        if (stamp?.Replica != mirrored.Replica && disk.Exists(Path.Combine(own, MirrorFiles.Journal)))
             return;
         if (stamp?.Replica == mirrored.Replica && (stamp.Epoch >= mirrored.Epoch ? stamp : mirrored).Members.Contains(stamp.Self))
         {
@@ -34,7 +34,7 @@ public static class CopyPlaces
     public static void MakeMirror(IDisk disk, string formerOwn, string dataDisk, string own)
     {
         string mirror = MirrorSettings.CopyOn(dataDisk);
-        if (CopyStamp.Read(disk, formerOwn) is { } stamp && stamp.Replica == CopyStamp.Read(disk, own)?.Replica
+        if (MirrorStamp.Read(disk, formerOwn) is { } stamp && stamp.Replica == MirrorStamp.Read(disk, own)?.Replica
             && !disk.Exists(mirror))
             Rename(disk, formerOwn, mirror);
     }

@@ -5,11 +5,11 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>Decides what happens to the files of a place that is no member, before it is rebuilt or cleared.</summary>
-internal static class OldCopies
+internal static class StaleMirrors
 {
     /// <summary>True if a place has a journal or a state.</summary>
     public static bool IsAt(IDisk disk, MirrorPlace place)
-        => disk.Exists(place[CopyFiles.Journal]) || disk.Exists(place[CopyFiles.State]);
+        => disk.Exists(place[MirrorFiles.Journal]) || disk.Exists(place[MirrorFiles.State]);
 
     /// <summary>Reads the whole copy that is in use. Until it is known to be sound, an old copy may be the last one.</summary>
     /// <exception cref="KvException">It is damaged.</exception>
@@ -17,7 +17,7 @@ internal static class OldCopies
     {
         string? damage = RocksVerifier.FindDamage(() => state.Calls.RunLong(() =>
         {
-            JournalCheck.Read(state.Place[CopyFiles.Journal]);
+            JournalCheck.Read(state.Place[MirrorFiles.Journal]);
             RocksVerifier.VerifyTables(state.Place[state.Name], _ => cancel.ThrowIfCancellationRequested());
         }));
         if (damage is not null)
@@ -37,7 +37,7 @@ internal static class OldCopies
             return;
         }
 
-        string[] files = [.. CopyFiles.Entries(disk, place).Select(name => place[name])];
+        string[] files = [.. MirrorFiles.Entries(disk, place).Select(name => place[name])];
         if (verified is null || (IncarnationOf(disk, place) ?? replica) != replica)
         {
             // It has another history, which may be newer than the one that was restored.
@@ -58,9 +58,9 @@ internal static class OldCopies
     {
         try
         {
-            if (disk.Exists(place[CopyFiles.Journal]))
+            if (disk.Exists(place[MirrorFiles.Journal]))
             {
-                JournalCheck.Read(place[CopyFiles.Journal]);
+                JournalCheck.Read(place[MirrorFiles.Journal]);
                 RocksReader.Open(place[state])?.Dispose();
             }
 

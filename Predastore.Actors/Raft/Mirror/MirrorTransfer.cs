@@ -7,7 +7,7 @@ namespace Predastore.Actors.Raft.Mirror;
 /// lacks, and the files that name them last. So after a crash the database opens as the old one or as the new one.
 /// A table is copied only if it has the checksum that it was written with, so damage does not spread.
 /// </summary>
-internal sealed class TableCopy
+internal sealed class MirrorTransfer
 {
     private const int ChunkBytes = 1 << 20;
 
@@ -27,7 +27,7 @@ internal sealed class TableCopy
     private long _steps;
 
     /// <summary>Begins to copy. The tables of a member are never overwritten, because its database must stay whole.</summary>
-    public TableCopy(
+    public MirrorTransfer(
         IDisk disk, string checkpoint, Action<Action> atSource, MirrorPlace place, string name, bool isMember,
         CancellationToken cancel)
     {
@@ -60,7 +60,7 @@ internal sealed class TableCopy
     private void Run(bool isMember)
     {
         // A folder that is made anew here would lie below the mount point of a disk that is gone.
-        if (!_disk.Exists(_place[CopyStamp.FileName]))
+        if (!_disk.Exists(_place[MirrorStamp.FileName]))
             throw new IOException($"{_place.Folder} has disappeared");
         _disk.CreateDurableDirectory(_target);
         IReadOnlyList<string> names = [];

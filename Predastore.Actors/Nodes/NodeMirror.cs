@@ -11,12 +11,12 @@ namespace Predastore.Actors.Nodes;
 /// <summary>
 /// Keeps as many copies of its replica on a node's disks as the <see cref="MirrorPlan"/> gives it. Thread-safe.
 /// </summary>
-internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror mirror) : IDisposable
+internal sealed class NodeMirror(ClusterNodeSettings settings, ReplicaMirror mirror) : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2), SurveyPause = TimeSpan.FromSeconds(6);
 
     // What the other voters last reported. One that restarts must not make the copies move.
-    private readonly Dictionary<uint, VoterCopies> _voters = [];
+    private readonly Dictionary<uint, VoterMirrors> _voters = [];
     private long _surveyed;
     private volatile uint[] _removed = [];
     private volatile int _wanted = mirror.Copies;
@@ -49,7 +49,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
     /// <summary>Null for a node that can keep no copies, and has none left.</summary>
     /// <exception cref="IOException">Nobody can tell which copy is current.</exception>
-    public static ReplicaCopies? Open(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
+    public static NodeMirror? Open(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
     {
         string[] disks = [.. settings.StorageFolders.OrderBy(storage => storage.Key).Select(storage => storage.Value)];
         bool isOnly = settings.System.DbNodes.Count == 1;
@@ -58,7 +58,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
 
         // Other hosts fill a new replica, so what an earlier one has left on the disks does not count.
         bool hasCopies = (MirrorSettings.IsOn(disks) && (isOnly || !settings.NewReplica))
-            || CopyStamp.Read(disk, folder) is { Needed: > 1 } or { Members.Length: > 1 }
+            || MirrorStamp.Read(disk, folder) is { Needed: > 1 } or { Members.Length: > 1 }
             || disk.Exists(Path.Combine(folder, ReplicaMirror.UnconfirmedName));
         if (!hasCopies && !(MayCopy(settings) && (isOnly || settings.DiskOfReplica is not null)))
             return null;
@@ -69,7 +69,7 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
             NeedsConfirmation = !isOnly && settings.NewDisks.Count == 0,
             IsNewReplica = !isOnly && settings.NewReplica,
         };
-        return new ReplicaCopies(settings, new ReplicaMirror(places, disk, databases, TimeProvider.System));
+        return new NodeMirror(settings, new ReplicaMirror(places, disk, databases, TimeProvider.System));
     }
 
     /// <summary>Makes the copies of a replica that is about to create a cluster, so that its first write has them.</summary>
@@ -168,9 +168,9 @@ internal sealed class ReplicaCopies(ClusterNodeSettings settings, ReplicaMirror 
             }
         }
 
-        _voters[status.Id.Node] = new VoterCopies(status.Id.Node, mirror.Copies, Possible);
-        IEnumerable<VoterCopies> voters = nodes.Select(
-            node => _voters.GetValueOrDefault(node, new VoterCopies(node, 1, ring.Members.Count(disk => disk.Node == node))));
+        _voters[status.Id.Node] = new VoterMirrors(status.Id.Node, mirror.Copies, Possible);
+        IEnumerable<VoterMirrors> voters = nodes.Select(
+            node => _voters.GetValueOrDefault(node, new VoterMirrors(node, 1, ring.Members.Count(disk => disk.Node == node))));
         return MirrorPlan.CopiesOf(status.Id.Node, voters, (int)ring.ParityShards);
     }
 

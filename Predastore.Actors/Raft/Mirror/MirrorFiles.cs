@@ -4,7 +4,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>The parts of a copy beside its databases.</summary>
-internal static class CopyFiles
+internal static class MirrorFiles
 {
     public const string Journal = "journal", State = "state";
 
@@ -58,5 +58,5 @@ internal static class CopyFiles
     public static IEnumerable<string> Entries(IDisk disk, string folder) => disk.List(folder)
         .Where(name => name is not (LockName or Quarantine.DirectoryName or MountPointEntry)
             && !name.StartsWith(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)
-            && !name.StartsWith(CopyStamp.FileName, StringComparison.Ordinal));
+            && !name.StartsWith(MirrorStamp.FileName, StringComparison.Ordinal));
 }

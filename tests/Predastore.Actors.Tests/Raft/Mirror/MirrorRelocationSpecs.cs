@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Raft.Mirror;
 
-public sealed class CopyPlacesSpecs : FolderSpecs
+public sealed class MirrorRelocationSpecs : FolderSpecs
 {
     private const ulong Own = 1, Mirror = 2;
 
@@ -21,13 +21,13 @@ public sealed class CopyPlacesSpecs : FolderSpecs
         {
             _disk.CreateDirectory(Path.Combine(folder, "journal"));
             _disk.CreateDirectory(Path.Combine(folder, "set-aside-1"));
-            var stamp = new CopyStamp(7, 1, 1, [Own, Mirror], [1]) { Self = self };
+            var stamp = new MirrorStamp(7, 1, 1, [Own, Mirror], [1]) { Self = self };
             (self == current ? stamp with { Epoch = 2, Members = [self] } : stamp).Write(_disk, folder);
         }
 
-        CopyPlaces.MakeOwn(_disk, own, Temp.Path);
+        MirrorRelocation.MakeOwn(_disk, own, Temp.Path);
 
-        Assert.Equal(current, CopyStamp.Read(_disk, own)!.Self);
+        Assert.Equal(current, MirrorStamp.Read(_disk, own)!.Self);
         Assert.Single(Directory.GetDirectories(Path.Combine(own, "quarantine"), "journal", SearchOption.AllDirectories));
         Assert.Equal(2, Directory.GetDirectories(own, "set-aside-*").Length);
     }
@@ -39,13 +39,13 @@ public sealed class CopyPlacesSpecs : FolderSpecs
         foreach ((string folder, ulong replica) in new[] { (own, 7ul), (other, 8ul) })
         {
             _disk.CreateDirectory(Path.Combine(folder, "journal"));
-            new CopyStamp(replica, 1, 1, [Own], [1]) { Self = Own }.Write(_disk, folder);
+            new MirrorStamp(replica, 1, 1, [Own], [1]) { Self = Own }.Write(_disk, folder);
         }
 
-        CopyPlaces.MakeOwn(_disk, own, Temp.Path);
-        CopyPlaces.MakeMirror(_disk, other, Path.Combine(Temp.Path, "disk"), own);
+        MirrorRelocation.MakeOwn(_disk, own, Temp.Path);
+        MirrorRelocation.MakeMirror(_disk, other, Path.Combine(Temp.Path, "disk"), own);
 
-        Assert.Equal(7ul, CopyStamp.Read(_disk, own)?.Replica);
-        Assert.Equal(8ul, CopyStamp.Read(_disk, other)?.Replica);
+        Assert.Equal(7ul, MirrorStamp.Read(_disk, own)?.Replica);
+        Assert.Equal(8ul, MirrorStamp.Read(_disk, other)?.Replica);
     }
 }

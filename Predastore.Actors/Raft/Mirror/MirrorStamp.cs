@@ -14,7 +14,7 @@ namespace Predastore.Actors.Raft.Mirror;
 /// <param name="Needed">A start needs so many stamps. With fewer, the missing places may have gone on without these.</param>
 /// <param name="Members">The places with a current copy, each by its <see cref="Self"/>.</param>
 /// <param name="Lineage">A random number for this epoch, and those of the epochs before it, the newest first.</param>
-internal sealed record CopyStamp(ulong Replica, ulong Epoch, int Needed, ulong[] Members, ulong[] Lineage)
+internal sealed record MirrorStamp(ulong Replica, ulong Epoch, int Needed, ulong[] Members, ulong[] Lineage)
 {
     public const string FileName = "copies";
     public const int LineageMax = 64;
@@ -30,7 +30,7 @@ internal sealed record CopyStamp(ulong Replica, ulong Epoch, int Needed, ulong[]
 
     /// <summary>The stamp of a folder; null if it has none that can be read.</summary>
     /// <exception cref="IdentityException">A newer program has written it.</exception>
-    public static CopyStamp? Read(IDisk disk, string folder)
+    public static MirrorStamp? Read(IDisk disk, string folder)
     {
         string path = Path.Combine(folder, FileName);
         try
@@ -44,11 +44,11 @@ internal sealed record CopyStamp(ulong Replica, ulong Epoch, int Needed, ulong[]
     }
 
     /// <inheritdoc cref="Read"/>
-    public static CopyStamp? Parse(string text, string path) => text.TrimEnd('\n').Split(' ') switch
+    public static MirrorStamp? Parse(string text, string path) => text.TrimEnd('\n').Split(' ') switch
     {
         [Magic, Format, var replica, var epoch, var needed, var state, var self, var members, var lineage, var sum]
             when sum == SumOf(text[..text.LastIndexOf(' ')])
-            => new CopyStamp(Number(replica), Number(epoch), (int)Number(needed), Numbers(members), Numbers(lineage))
+            => new MirrorStamp(Number(replica), Number(epoch), (int)Number(needed), Numbers(members), Numbers(lineage))
             {
                 Self = Number(self),
                 IsSettled = state == "settled",
@@ -62,7 +62,7 @@ internal sealed record CopyStamp(ulong Replica, ulong Epoch, int Needed, ulong[]
         => disk.ReplaceFile(Path.Combine(folder, FileName), Encoding.ASCII.GetBytes(ToString()));
 
     /// <summary>False if the replica has run under the other stamp, and this one does not come from that.</summary>
-    public bool Follows(CopyStamp other) => !other.IsSettled || Epoch - other.Epoch >= (ulong)Lineage.Length
+    public bool Follows(MirrorStamp other) => !other.IsSettled || Epoch - other.Epoch >= (ulong)Lineage.Length
         || Lineage[Epoch - other.Epoch] == other.Lineage[0];
 
     public override string ToString()

@@ -3,18 +3,18 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.Mirror;
 
 /// <summary>Decides at a start which copies of a replica are current. Pure.</summary>
-internal static class CopyChoice
+internal static class MirrorChoice
 {
     /// <summary>The newest stamp, which names the current copies; null if the replica has no stamp yet.</summary>
     /// <param name="places">The replica's own folder first.</param>
     /// <param name="own">The incarnation that the own folder has, if it has one. A restore gives it a new one.</param>
     /// <param name="declaredLost">How many places the operator has declared lost.</param>
     /// <exception cref="IdentityException">Nobody can tell which copy is the newest.</exception>
-    public static CopyStamp? Newest(IReadOnlyList<(string Folder, CopyStamp? Stamp)> places, ulong? own, int declaredLost)
+    public static MirrorStamp? Newest(IReadOnlyList<(string Folder, MirrorStamp? Stamp)> places, ulong? own, int declaredLost)
     {
-        ulong? replica = own ?? places[0].Stamp?.Replica ?? places.Select(place => place.Stamp).OfType<CopyStamp>()
+        ulong? replica = own ?? places[0].Stamp?.Replica ?? places.Select(place => place.Stamp).OfType<MirrorStamp>()
             .GroupBy(stamp => stamp.Replica).MaxBy(same => same.Count())?.Key;
-        (string Folder, CopyStamp Stamp)[] found = [.. places.Where(place => place.Stamp is { } has && has.Replica == replica)
+        (string Folder, MirrorStamp Stamp)[] found = [.. places.Where(place => place.Stamp is { } has && has.Replica == replica)
             .Select(place => (place.Folder, Stamp: place.Stamp!))
             .OrderByDescending(place => (place.Stamp.Epoch, place.Stamp.IsSettled))];
         if (found is not [var (folder, newest), ..])
