@@ -1,8 +1,8 @@
-using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Health;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Metrics;
 
@@ -32,14 +32,14 @@ internal sealed class DiskPhase : IDisposable
         All = new NodeDisks(
             opener, network.Service, Scrubs, objects.Jobs, () => network.Keeper.Current, local.Logger, local.Stopping);
 
-        NodeCopySource source = CopySource = new(replica, peers, local.Addresses, network.Client, network.Service);
-        var parts = new CopyServices(local.Disk, source, metadata.Access, local.Masters, TimeProvider.System, local.Logger)
+        MetadataCopySource source = CopySource = new(replica, peers, local.Addresses, network.Client, network.Service);
+        MetadataCopyServices parts = new(local.Disk, source, metadata.Access, local.Masters, TimeProvider.System, local.Logger)
         {
             Replica = source.Incarnation,
             Ledger = local.Disk.Ledger,
         };
         Copies = new(parts, source, peers, local.Addresses, All, Scrubs, local.Cluster, local.Databases, local.Stopping);
-        replica?.DiskCopies = Copies;
+        replica?.MetadataCopies = Copies;
 
         var health = new DiskHealthCheck(All, Scrubs, peers, layer.Maintenance, local.Monitored, local.Logger);
         layer.Maintenance.Corrupted = health.ReportAsync;
@@ -54,9 +54,9 @@ internal sealed class DiskPhase : IDisposable
 
     public NodeScrubs Scrubs { get; }
 
-    public NodeDiskCopies Copies { get; }
+    public MetadataCopyJobs Copies { get; }
 
-    public NodeCopySource CopySource { get; }
+    public MetadataCopySource CopySource { get; }
 
     public HealReporter Reporter { get; }
 

@@ -23,12 +23,12 @@ public sealed class NodeBackups
     private readonly BackupHolds _holds;
     private readonly uint _node;
     private readonly NodeReplica? _replica;
-    private readonly NodeCopySource _others;
+    private readonly MetadataCopySource _others;
     private readonly ObjectLayer _objects;
     private readonly MasterKeys _masters;
     private int _backingUp;
 
-    internal NodeBackups(uint node, NodeReplica? replica, NodeCopySource others, ObjectLayer objects, MasterKeys masters)
+    internal NodeBackups(uint node, NodeReplica? replica, MetadataCopySource others, ObjectLayer objects, MasterKeys masters)
     {
         (_node, _replica, _others, _objects, _masters) = (node, replica, others, objects, masters);
         _holds = new BackupHolds(objects.Sessions, TimeProvider.System);

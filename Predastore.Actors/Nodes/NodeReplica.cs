@@ -87,7 +87,7 @@ internal sealed class NodeReplica : IDisposable
             Shell = shell => shell with
             {
                 History = new HistorySettings(disk, folder, history),
-                Copy = DiskCopies,
+                Copy = MetadataCopies,
                 Advice = advice,
                 Compaction = settings.Compaction ?? shell.Compaction.On(_space.Budget.Space.TotalBytes),
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
@@ -110,7 +110,7 @@ internal sealed class NodeReplica : IDisposable
             && (settings.RepairsReplica || settings.Repair is { MayHaveUnknownPeers: true });
         Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System)
         {
-            DiskCopies = () => DiskCopies,
+            MetadataCopies = () => MetadataCopies,
         };
         Raft.Group.HasDiskFault = () => _watch.Health.Trouble is not null;
         Raft.Group.SharesDiskCondition = () => Machine.ClusterFeatureLevel >= Feature.VoterDisks;
@@ -141,7 +141,7 @@ internal sealed class NodeReplica : IDisposable
     public MetadataMachine Machine { get; }
 
     /// <summary>The copies on the data disks. Set before the actors start.</summary>
-    public IStateCopy? DiskCopies { get; set; }
+    public IMetadataCopies? MetadataCopies { get; set; }
 
     public ReplicaScrub Scrub { get; }
 

@@ -35,7 +35,7 @@ internal sealed class ReplicaScrub(
     private ulong _comparisonRequestedAt;
 
     /// <summary>The copies on the data disks.</summary>
-    public required Func<IStateCopy?> DiskCopies { get; init; }
+    public required Func<IMetadataCopies?> MetadataCopies { get; init; }
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -141,7 +141,7 @@ internal sealed class ReplicaScrub(
         if (status.Leader is { } leader && leader != replica.Self.Node)
             return true;
         var needed = new LogPosition(status.BaseIndex, 0);
-        using ISnapshotSource? rebuilt = DiskCopies()?.Rebuild(needed, new(status.LastIndex, status.Term)).FirstOrDefault();
+        using ISnapshotSource? rebuilt = MetadataCopies()?.Rebuild(needed, new(status.LastIndex, status.Term)).FirstOrDefault();
         return rebuilt is not null;
     }
 

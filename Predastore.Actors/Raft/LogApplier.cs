@@ -12,7 +12,7 @@ namespace Predastore.Actors.Raft;
 /// Invariants: batches are applied and returned in order, none is applied after a failure, and the state is never behind
 /// <see cref="Applied"/>. Only the loop calls this class.
 /// </summary>
-internal sealed class LogApplier(IStateMachine state, IStateCopy? copy, IReplicaHost host, RaftTimeline? timeline)
+internal sealed class LogApplier(IStateMachine state, IMetadataCopies? copy, IReplicaHost host, RaftTimeline? timeline)
 {
     /// <summary>With this many batches pending, the loop takes no more entries from its core.</summary>
     public const int BatchesMax = 4;

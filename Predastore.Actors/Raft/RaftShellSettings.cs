@@ -42,7 +42,7 @@ public sealed record RaftShellSettings(
     public HistorySettings? History { get; init; }
 
     /// <summary>A copy of the state outside the replica's directory; null if there is none.</summary>
-    public IStateCopy? Copy { get; init; }
+    public IMetadataCopies? Copy { get; init; }
 
     /// <summary>What to tell the operator about damage that the replica cannot repair.</summary>
     public RecoveryAdvice Advice { get; init; } = new(Self.Node);

@@ -1,5 +1,5 @@
 using Predastore.Actors.Client;
-using Predastore.Actors.DiskCopies;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Raft.History;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Shards.Disk;
@@ -20,7 +20,7 @@ internal sealed class DirectorySurvey(IDisk disk)
             + Math.Max(0, Math.Min(stats.DeadBytes - stats.KeptHoleBytes, segments - stats.LiveBytes));
         use.BytesPreallocated += mirrorReserve + Math.Max(0, segments - stats.LiveBytes - use.BytesDead);
         use.BytesRaftHistory = Used(mirror, HistorySettings.FolderName);
-        use.BytesCopies = Used(directory, StoredCopy.RootName)
+        use.BytesCopies = Used(directory, MetadataCopy.RootName)
             + Math.Max(0, disk.PolledBytes(mirror) - mirrorReserve - use.BytesRaftHistory);
         use.BytesMetadata = Used(directory, SegmentStore.IndexFolder) + use.BytesCopies + use.BytesRaftHistory;
         return use;

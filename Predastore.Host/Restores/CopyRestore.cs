@@ -1,4 +1,4 @@
-using Predastore.Actors.DiskCopies;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Raft;
 using Predastore.Host.Config;
 using Predastore.Shards;
@@ -20,7 +20,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
         : "";
 
     /// <summary>Rebuilds the copies of one history, and changes nothing.</summary>
-    public static RecoverySource Examine(RestoreTarget target, StoredCopy[] copies, TextWriter output, CancellationToken cancel)
+    public static RecoverySource Examine(RestoreTarget target, MetadataCopy[] copies, TextWriter output, CancellationToken cancel)
     {
         using var trial = new CopyRestore(target, output);
         using RebuiltState state = trial.Rebuild(copies, cancel);
@@ -58,7 +58,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
             return await SurvivorRestore.RunAsync(restorer, target, replicas, cancel);
         }
 
-        StoredCopy[] copies = found.Choose(named);
+        MetadataCopy[] copies = found.Choose(named);
         using RebuiltState state = Rebuild(copies, cancel);
         string[] lost = Extend(state, copies, isChosen: named is not null, output);
         foreach (string evidence in lost)
@@ -77,7 +77,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
     public void Dispose() => _scratch.Delete(recursive: true);
 
     // Applies the surviving journals, and returns the evidence of what is still missing.
-    private string[] Extend(RebuiltState state, StoredCopy[] copies, bool isChosen, TextWriter notes)
+    private string[] Extend(RebuiltState state, MetadataCopy[] copies, bool isChosen, TextWriter notes)
     {
         List<SurvivingJournal> journals = ReadJournals();
         foreach (SurvivingJournal journal in journals.OrderByDescending(journal => (journal.Last.Term, journal.Last.Index)))
@@ -93,7 +93,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
 
     // The evidence that the cluster had later changes than the rebuilt state has.
     private IEnumerable<string> LaterChanges(
-        RebuiltState state, StoredCopy[] copies, List<SurvivingJournal> journals, bool isChosen)
+        RebuiltState state, MetadataCopy[] copies, List<SurvivingJournal> journals, bool isChosen)
     {
         ulong end = state.End.Index;
         if (copies[0].End.Index > end)
@@ -112,12 +112,12 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
             + $"from {state.Copy.Directory}. Any later change is lost.{OtherNodes}";
 
     // Damage may end a copy earlier than it claims, so try the others as long as one of them could get further.
-    private RebuiltState Rebuild(StoredCopy[] copies, CancellationToken cancel)
+    private RebuiltState Rebuild(MetadataCopy[] copies, CancellationToken cancel)
     {
         RebuiltState? best = null;
         try
         {
-            foreach ((int number, StoredCopy copy) in copies.Index())
+            foreach ((int number, MetadataCopy copy) in copies.Index())
             {
                 if (best?.End.Index >= copy.End.Index)
                     break;
@@ -137,7 +137,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
             + "changed; fix the cause, or give 's3d recover' a backup with --from");
     }
 
-    private RebuiltState? TryRebuild(StoredCopy copy, string scratch, CancellationToken cancel)
+    private RebuiltState? TryRebuild(MetadataCopy copy, string scratch, CancellationToken cancel)
     {
         try
         {

@@ -1,4 +1,4 @@
-using Predastore.Actors.DiskCopies;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Host.Config;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
@@ -11,7 +11,7 @@ internal sealed class FoundCopies
     public const string OnOtherHosts =
         "Run 's3d recover' with --dry-run for each node that survives, and recover the one with the highest entry";
 
-    private readonly List<StoredCopy> _copies = [];
+    private readonly List<MetadataCopy> _copies = [];
     private readonly RestoreTarget _target;
     private readonly TextWriter _output;
 
@@ -22,7 +22,7 @@ internal sealed class FoundCopies
         {
             try
             {
-                _copies.AddRange(StoredCopy.On(new FileDisk(), disk).Where(copy => !copy.IsUnfinished));
+                _copies.AddRange(MetadataCopy.On(new FileDisk(), disk).Where(copy => !copy.IsUnfinished));
             }
             catch (IOException error)
             {
@@ -35,21 +35,21 @@ internal sealed class FoundCopies
     public bool IsEmpty => !Histories.Any();
 
     /// <summary>The history that started last comes first, and within it the copy with the highest entry.</summary>
-    public IEnumerable<StoredCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
+    public IEnumerable<MetadataCopy[]> Histories => _copies.Where(copy => copy.Manifest is not null)
         .OrderByDescending(copy => (copy.Manifest!.RestoredMs, copy.End.Index, copy.Damage is null, copy.Manifest.Index))
         .GroupBy(copy => (copy.Manifest!.ClusterId, copy.Manifest.Origin)).Select(history => history.ToArray());
 
     /// <summary>Prints the copies. Only their manifests and the ends of their logs have been read.</summary>
     public void List()
     {
-        foreach (StoredCopy[] history in Histories)
+        foreach (MetadataCopy[] history in Histories)
         {
             CopyManifest manifest = history[0].Manifest!;
             string start = manifest.RestoredMs == 0
                 ? "never restored" : $"restored or rolled back at {TimeText.Format(manifest.RestoredMs)}";
             _output.WriteLine(
                 $"History {manifest.Origin:x8} of cluster {Convert.ToHexStringLower(manifest.ClusterId.Span)}, {start}:");
-            foreach (StoredCopy copy in history)
+            foreach (MetadataCopy copy in history)
             {
                 _output.WriteLine($"  --copy {copy.Name}  up to {TimeText.Format(copy.End.TimeMs)}, entry {copy.End.Index}, "
                     + $"in {Path.GetDirectoryName(copy.Directory)}{(copy.Damage is null ? "" : $" ({copy.Damage})")}");
@@ -64,17 +64,17 @@ internal sealed class FoundCopies
     /// <summary>The copies of one history, the best first.</summary>
     /// <param name="named">The name of one of them, or the directory of a copy from another host; may be null.</param>
     /// <exception cref="StartupException">There is none, or the operator has to choose.</exception>
-    public StoredCopy[] Choose(string? named)
+    public MetadataCopy[] Choose(string? named)
     {
         if (named is not null)
         {
-            StoredCopy copy = _copies.Find(one => one.Name == named) ?? Add(named);
+            MetadataCopy copy = _copies.Find(one => one.Name == named) ?? Add(named);
             return Histories.FirstOrDefault(history => history.Contains(copy))
                 ?? throw new StartupException($"{copy.Directory} cannot be used: {copy.Damage}");
         }
 
         // The choice is safe only if the last history includes every change of the earlier ones.
-        StoredCopy[][] histories = [.. Histories];
+        MetadataCopy[][] histories = [.. Histories];
         if (histories is [var last, .. var earlier]
             && Array.TrueForAll(earlier, other => other[0].End.TimeMs <= last[0].Manifest!.RestoredUntilMs))
         {
@@ -98,11 +98,11 @@ internal sealed class FoundCopies
 
     public void PrintUnreadable()
     {
-        foreach (StoredCopy copy in _copies.Where(copy => copy.Manifest is null))
+        foreach (MetadataCopy copy in _copies.Where(copy => copy.Manifest is null))
             _output.WriteLine($"{copy.Directory} cannot be used: {copy.Damage}");
     }
 
-    private StoredCopy Add(string directory)
+    private MetadataCopy Add(string directory)
     {
         if (!Directory.Exists(directory))
         {
@@ -110,7 +110,7 @@ internal sealed class FoundCopies
                 $"--copy {directory} is neither a name from 's3d restore list-copies' nor a directory", ExitCode.Usage);
         }
 
-        _copies.Add(StoredCopy.Open(new FileDisk(), Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))));
+        _copies.Add(MetadataCopy.Open(new FileDisk(), Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory))));
         return _copies[^1];
     }
 }

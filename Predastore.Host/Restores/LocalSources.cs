@@ -1,4 +1,4 @@
-using Predastore.Actors.DiskCopies;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 
@@ -29,7 +29,7 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
 
         var copies = new FoundCopies(target, output);
         copies.PrintUnreadable();
-        foreach ((int age, StoredCopy[] history) in copies.Histories.Index())
+        foreach ((int age, MetadataCopy[] history) in copies.Histories.Index())
             Add(history[0].Name, wasInUse: age == 0, () => CopyRestore.Examine(target, history, output, cancel));
         foreach (IGrouping<string, string> aside in target.SetAside
             .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..]

@@ -3,7 +3,7 @@ using Predastore.Actors.Raft.Journal;
 
 namespace Predastore.Actors.Raft.Repair;
 
-/// <summary>Rebuilds a lost state from an <see cref="IStateCopy"/>, if the journal has every entry that follows it.</summary>
+/// <summary>Rebuilds a lost state from the <see cref="IMetadataCopies"/>, if the journal has every later entry.</summary>
 internal static class StateRebuild
 {
     private const int BufferBytes = 256 << 10;
@@ -16,7 +16,7 @@ internal static class StateRebuild
     /// <param name="progress">Is told of each step.</param>
     /// <exception cref="JournalDamagedException">The copy has entries that the journal of a sole voter has lost.</exception>
     public static SnapshotMeta? TryReceive(
-        IStateCopy copy, IStateMachine machine, RaftLog log, List<string> failures, RebuildProgress progress)
+        IMetadataCopies copy, IStateMachine machine, RaftLog log, List<string> failures, RebuildProgress progress)
     {
         progress.Advance();
         return Try(() => copy.Rebuild(new(log.BaseIndex, log.BaseTerm), new(log.LastIndex, log.LastTerm), progress.Advance)

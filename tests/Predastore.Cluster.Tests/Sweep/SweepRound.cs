@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Predastore.Actors.DiskCopies;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Nodes;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
@@ -139,6 +139,7 @@ internal sealed partial class SweepRound(StoreLayout store, StoreImage image, Da
             && one.Damage is Damage.Truncate or Damage.Older
             && CopyIn(store.Root) is { Damage: null } copy && copy.End.Index > CopyIn(image.Current).End.Index;
 
-        StoredCopy CopyIn(string root) => StoredCopy.Open(new FileDisk(), Path.GetDirectoryName(Path.Combine(root, one.Name))!);
+        MetadataCopy CopyIn(string root)
+            => MetadataCopy.Open(new FileDisk(), Path.GetDirectoryName(Path.Combine(root, one.Name))!);
     }
 }

@@ -57,7 +57,7 @@ internal sealed class SimHost
     public JournalEvent? RestoredJournal { get; set; }
 
     /// <summary>Set while the state of the replica is damaged on purpose.</summary>
-    public IStateCopy? RepairSource { get; set; }
+    public IMetadataCopies? RepairSource { get; set; }
 
     /// <summary>True while its replica alone runs from an older copy.</summary>
     public bool IsRolledBack { get; set; }

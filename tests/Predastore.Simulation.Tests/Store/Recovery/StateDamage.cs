@@ -10,7 +10,7 @@ namespace Predastore.Simulation.Tests.Store.Recovery;
 /// Damages the state database of one replica. It must repair itself from its journal, a peer or the copy on the data disks, or
 /// else halt. Either way the damaged files must survive. A backup stands in for that copy.
 /// </summary>
-internal sealed class StateDamage(RecoverySimulation store, SimHost host, MetadataBackup? copy) : IStateCopy
+internal sealed class StateDamage(RecoverySimulation store, SimHost host, MetadataBackup? copy) : IMetadataCopies
 {
     private const int RetriesMs = 2_000;
 
@@ -45,14 +45,14 @@ internal sealed class StateDamage(RecoverySimulation store, SimHost host, Metada
         return canRepair;
     }
 
-    IEnumerable<ISnapshotSource> IStateCopy.Rebuild(LogPosition first, LogPosition last, Action? advanced)
+    IEnumerable<ISnapshotSource> IMetadataCopies.Rebuild(LogPosition first, LogPosition last, Action? advanced)
         => copy is null ? [] : [copy.Open()];
 
-    void IStateCopy.Applied(IReadOnlyList<Entry> entries)
+    void IMetadataCopies.Applied(IReadOnlyList<Entry> entries)
     {
     }
 
-    void IStateCopy.Reach(ulong index, CancellationToken cancel)
+    void IMetadataCopies.Reach(ulong index, CancellationToken cancel)
     {
     }
 
