@@ -14,7 +14,7 @@ namespace Predastore.Actors.Maintenance;
 internal sealed class RowStream(Func<ObjectReader> open, long size, long startBytes, CancellationToken cancel) : ForwardStream
 {
     private ObjectReader? _reader;
-    private CopyStream? _range;
+    private ObjectBodyStream? _range;
     private long _requested;
 
     /// <summary>Begins the next read, and returns once its first piece has been verified.</summary>
@@ -24,7 +24,7 @@ internal sealed class RowStream(Func<ObjectReader> open, long size, long startBy
         long length = _requested == 0 ? Math.Min(size, startBytes) : size - _requested;
         _reader = open();
         await _reader.StartAsync(_requested, length, cancel).ConfigureAwait(false);
-        _range = new CopyStream(_reader, cancel);
+        _range = new ObjectBodyStream(_reader, cancel);
         _requested += length;
     }
 

@@ -134,7 +134,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     {
         long size = (long)source.Version.Version.Size;
         await source.StartAsync(0, size, cancel).ConfigureAwait(false);
-        await using var body = new CopyStream(source, cancel);
+        await using var body = new ObjectBodyStream(source, cancel);
         await using IStagedObject staged = await this.StageAsync(target, put.Version, body, size, cancel)
             .ConfigureAwait(false);
         put.Source = null;
@@ -158,7 +158,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
         try
         {
             await reader.StartAsync(0, (long)data.Size, cancel).ConfigureAwait(false);
-            await using var bytes = new CopyStream(reader, cancel);
+            await using var bytes = new ObjectBodyStream(reader, cancel);
             await bytes.CopyToAsync(Stream.Null, cancel).ConfigureAwait(false);
             return true;
         }

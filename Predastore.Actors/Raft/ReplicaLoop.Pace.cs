@@ -120,7 +120,7 @@ internal sealed partial class ReplicaLoop
 
     private void OnPing(ReachPing ping)
     {
-        if (ping.From is null || IsOfAnotherCopy(ping.From, ping.Boots, ping.Process, (ping.Opened, ping.Held)))
+        if (ping.From is null || IsOfClone(ping.From, ping.Boots, ping.Process, (ping.Opened, ping.Held)))
             return;
         TimeSpan? reach = _reach.Own(_settings.Self, _node.Log.Membership, Now);
         _settings.Peers.Send(ping.From.Node, new ReachPong

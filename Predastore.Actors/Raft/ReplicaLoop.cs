@@ -102,7 +102,7 @@ internal sealed partial class ReplicaLoop
             case ChangeReply reply: _book.OnForwardReply(reply); break;
             case RaftRequests.Transfer transfer: OnTransfer(transfer); break;
             case SnapshotRequest request: OnSnapshotRequest(request); break;
-            case RaftRequests.Offered offer: offer.Answer.TrySetResult(!IsOfAnotherCopy(offer.Message)); break;
+            case RaftRequests.Offered offer: offer.Answer.TrySetResult(!IsOfClone(offer.Message)); break;
             case RaftRequests.Received received: OnReceived(received); break;
             case RaftRequests.Sent sent: OnSent(sent); break;
             case Flushed flushed: OnFlushed(flushed); break;

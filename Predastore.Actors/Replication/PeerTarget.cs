@@ -101,7 +101,7 @@ public sealed class PeerTarget(IReplicationStore store, IReplicationPeer peer, I
         foreach (ReplicationPiece piece in pieces.Intersect(damaged).DistinctBy(piece => (piece.Version, piece.Part)))
         {
             var repair = new ReplicationRepair { Head = view.Head, Piece = piece, Differs = first.Differing.Contains(piece) };
-            isRepaired |= await ReplicaRepair.SendAsync(store, peer, view, repair, cancel).ConfigureAwait(false);
+            isRepaired |= await TargetRepair.SendAsync(store, peer, view, repair, cancel).ConfigureAwait(false);
         }
 
         if (!isRepaired)

@@ -42,7 +42,7 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
             {
                 ReplicationRequest.CallOneofCase.Offer => intake.ReceiveAsync(request.Offer!, request.Token),
                 ReplicationRequest.CallOneofCase.Bytes => intake.ReceiveAsync(request.Bytes!, body, request.BodyBytes),
-                ReplicationRequest.CallOneofCase.Repair => ReplicaRepair.ReceiveAsync(store, key, bucket, request, body, cancel),
+                ReplicationRequest.CallOneofCase.Repair => TargetRepair.ReceiveAsync(store, key, bucket, request, body, cancel),
                 _ => new RangeComparer(store, key, bucket, request.Compare!, cancel).RunAsync(),
             }).ConfigureAwait(false);
             response.Peer = target.Links.Peer;

@@ -56,7 +56,7 @@ internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, V
             if (length <= 0)
                 return await use(Stream.Null, 0, cancel).ConfigureAwait(false);
             await reader.StartAsync(offset, length, cancel).ConfigureAwait(false);
-            var bytes = new CopyStream(reader, cancel);
+            var bytes = new ObjectBodyStream(reader, cancel);
             await using (bytes.ConfigureAwait(false))
                 return await use(bytes, length, cancel).ConfigureAwait(false);
         }

@@ -64,7 +64,7 @@ internal static class CopyChecksum
             return false;
         reader.Key = key;
         await reader.StartAsync(offset, length, request.Cancel);
-        await using var body = new CopyStream(reader, request.Cancel);
+        await using var body = new ObjectBodyStream(reader, request.Cancel);
         byte[] buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {

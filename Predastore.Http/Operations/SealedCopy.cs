@@ -38,7 +38,7 @@ internal static class SealedCopy
                 : ChecksumAlgorithm.ChecksumCrc64Nvme);
         long size = (long)from.Size;
         await source.StartAsync(0, size, request.Cancel);
-        await using var copied = new CopyStream(source, request.Cancel);
+        await using var copied = new ObjectBodyStream(source, request.Cancel);
         await using var body = new VerifiedBody(copied, new BodyExpectations(size, null, null, wanted, null, null), null);
         await using IStagedObject staged = await OpenSeal.StageAsync(request, target, body, size, seal);
         (put.Version.Etag, put.Version.OldKmsKey) = (OpenSeal.ETagOf(body, seal), "");

@@ -84,7 +84,7 @@ internal static class UploadPart
 
         async Task<PartRow> CopyBytesAsync()
         {
-            await using var copied = new CopyStream(source, request.Cancel);
+            await using var copied = new ObjectBodyStream(source, request.Cancel);
             var expected = new BodyExpectations(length, null, null, algorithm, null, null);
             await using var body = new VerifiedBody(copied, expected, null);
             return await StoreAsync(request, bucket, number, body, length, seal);

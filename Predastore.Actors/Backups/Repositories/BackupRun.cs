@@ -131,7 +131,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             _files, parent, number, await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false), cancel);
         await using (known.ConfigureAwait(false))
         {
-            var copy = new DataCopy(backup.Source, known, packs, done => backup.OnProgress(done, total));
+            var copy = new DataPacker(backup.Source, known, packs, done => backup.OnProgress(done, total));
             IAsyncEnumerable<TableRow> locations = copy.LocationsAsync(rows.Items(), cancel);
             await AddLayerAsync(_tables.Locations, "places", RowsKey.Public, locations, cancel).ConfigureAwait(false);
             manifest.DataBytes = copy.DataBytes;

@@ -147,7 +147,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
             unpinned.Where(manifest => manifest.IsComplete).TakeLast(1).Select(manifest => manifest.Name),
             "it is the newest complete snapshot");
         HashSet<string> needed = [.. kept];
-        await new LastCopies(repository).KeepAsync(manifests, needed, cancel).ConfigureAwait(false);
+        await new LastGoodSnapshots(repository).KeepAsync(manifests, needed, cancel).ConfigureAwait(false);
         Protect(needed, "it has data that is missing or damaged in the other snapshots");
         return kept;
 

@@ -104,6 +104,6 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
         RequireSame(version, _reader.Version);
         _reader.Key = _key;
         await _reader.StartAsync((long)offset, (long)length, context.Cancel).ConfigureAwait(false);
-        _source = new CopyStream(_reader, context.Cancel);
+        _source = new ObjectBodyStream(_reader, context.Cancel);
     }
 }

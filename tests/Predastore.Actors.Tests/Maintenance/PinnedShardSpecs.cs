@@ -44,7 +44,7 @@ public sealed class PinnedShardSpecs : IAsyncLifetime
             await CollectAsync();
             Assert.True(IsWhole(own));
             await reader.StartAsync(0, Size, default);
-            await using var body = new CopyStream(reader, default);
+            await using var body = new ObjectBodyStream(reader, default);
             byte[] bytes = new byte[Size];
             await body.ReadExactlyAsync(bytes);
             Assert.Equal(MaintenanceFixture.Bytes(Size, 1), bytes);

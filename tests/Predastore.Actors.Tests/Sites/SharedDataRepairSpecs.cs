@@ -34,7 +34,7 @@ public sealed class SharedDataRepairSpecs
             BodyBytes = 1 + ReplicationBody.TrailerBytes,
         };
 
-        ReplicationResponse response = await ReplicaRepair.ReceiveAsync(
+        ReplicationResponse response = await TargetRepair.ReceiveAsync(
             store, new ReplicationKeyRow { Site = isSite }, rows.Bucket, request, Stream.Null, default);
 
         Assert.Equal((replaced, replaced), (store.WasReplaced, response.Same));

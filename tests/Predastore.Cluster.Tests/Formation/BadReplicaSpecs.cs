@@ -7,11 +7,11 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Formation;
 
 /// <summary>Hosts whose metadata replica is bad get a new one with their usual command.</summary>
-public sealed class ReplicaRepairSpecs : HostsSpecs
+public sealed class BadReplicaSpecs : HostsSpecs
 {
     private readonly LedgerLoad _load;
 
-    public ReplicaRepairSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
+    public BadReplicaSpecs(ITestOutputHelper output) => _load = LedgerLoad.Of(_hosts, output);
 
     [Fact]
     public async Task Rolled_back_founder_and_damaged_replica_should_be_replaced_but_only_with_a_quorum()

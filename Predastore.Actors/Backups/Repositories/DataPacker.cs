@@ -7,7 +7,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// Copies the pieces that the repository lacks into new packs, and produces the location table. Several pieces are fetched
 /// concurrently, but they are completed in order, because packs and tables must be sorted by data id. Single use.
 /// </summary>
-internal sealed class DataCopy(IBackupSource source, KnownPieces known, PackWriter packs, Action<long> onProgress)
+internal sealed class DataPacker(IBackupSource source, KnownPieces known, PackWriter packs, Action<long> onProgress)
 {
     private const int FetchesMax = 8, PendingMax = 4096;
 

@@ -5,7 +5,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// the last good copy of such data, so that a prune keeps them too. It reads a pack only if the prune would delete a second copy
 /// of the same object.
 /// </summary>
-internal sealed class LastCopies(Repository repository)
+internal sealed class LastGoodSnapshots(Repository repository)
 {
     // Each open snapshot holds a block of each of its layers in memory.
     private const int CandidatesAtOnce = 16;

@@ -7,8 +7,8 @@ using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Objects;
 
-/// <summary>The range that a reader has started, as a body for an upload; a pipe between the two bounds what is in flight.</summary>
-public sealed class CopyStream : ForwardStream
+/// <summary>The range that a reader has started, as a body for an upload; a pipe bounds what is in flight.</summary>
+public sealed class ObjectBodyStream : ForwardStream
 {
     private const int WindowBytes = 1 << 20;
 
@@ -21,7 +21,7 @@ public sealed class CopyStream : ForwardStream
     private Crc _crc = Crc.Start(CrcKind.Crc64Nvme);
 
     /// <summary>Starts to read; <see cref="IObjectReader.StartAsync"/> was called.</summary>
-    public CopyStream(IObjectReader source, CancellationToken cancel)
+    public ObjectBodyStream(IObjectReader source, CancellationToken cancel)
     {
         _ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         _reader = _pipe.Reader.AsStream();
@@ -37,7 +37,9 @@ public sealed class CopyStream : ForwardStream
             Checksums.Write(_crc.Kind, _crc.Value, value);
             return new Checksum
             {
-                Algorithm = ChecksumAlgorithm.ChecksumCrc64Nvme, Type = ChecksumType.ChecksumFullObject, Value = ByteString.CopyFrom(value),
+                Algorithm = ChecksumAlgorithm.ChecksumCrc64Nvme,
+                Type = ChecksumType.ChecksumFullObject,
+                Value = ByteString.CopyFrom(value),
             };
         }
     }

@@ -4,7 +4,7 @@ using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Objects;
 
-public sealed class CopiesSpecs
+public sealed class SmallObjectSchemeSpecs
 {
     private const int Largest = UploadLimits.CopiesBytesDefault;
 

@@ -5,7 +5,7 @@ using Predastore.Actors.Objects;
 namespace Predastore.Actors.Replication;
 
 /// <summary>Replaces the data of a replica that is corrupt at the target. The version keeps its id and its locks.</summary>
-internal static class ReplicaRepair
+internal static class TargetRepair
 {
     /// <summary>
     /// At the source: sends the object or part that contains a piece. True if the target can read it afterwards.

@@ -5,10 +5,10 @@ using Predastore.Actors.Raft.Core;
 namespace Predastore.Actors.Raft;
 
 /// <content>
-/// Copies and restored backups of a replica's folder have forgotten votes and acknowledgements. The group refuses them when they log their start, but
-/// they could have voted before that. So every message carries the boot count of its sender's folder, and its
-/// <see cref="LogMark"/>. This replica ignores a message that its <see cref="KnownStarts"/> do not admit, and tells
-/// the sender why.
+/// Clones and restored backups of a replica's directory have forgotten votes and acknowledgements. The group refuses them when
+/// they log their start, but they could have voted before that. So every message carries the boot count of its sender's
+/// directory, and its <see cref="LogMark"/>. This replica ignores a message that its <see cref="KnownStarts"/> do not admit, and
+/// tells the sender why.
 /// </content>
 internal sealed partial class ReplicaLoop
 {
@@ -22,7 +22,7 @@ internal sealed partial class ReplicaLoop
 
     private void OnMessage(RaftMessage message)
     {
-        if (IsOfAnotherCopy(message))
+        if (IsOfClone(message))
             return;
         if (_dismissed && IsFromLeader(message))
             _dismissed = false;
@@ -66,7 +66,7 @@ internal sealed partial class ReplicaLoop
     // The term in the request of a copy proves nothing, because the folder that was copied may have voted since.
     private void OnReadRequest(ReadRequest request)
     {
-        bool proves = !IsOfAnotherCopy(request.From, request.Boots, request.Process, (request.Opened, 0));
+        bool proves = !IsOfClone(request.From, request.Boots, request.Process, (request.Opened, 0));
         _book.OnForwarded(proves ? request : new ReadRequest { Id = request.Id, From = request.From });
     }
 
@@ -94,14 +94,14 @@ internal sealed partial class ReplicaLoop
     // A snapshot carries the count from its beginning, which was checked then. Its sender has counted on since, so only the start
     // of another process makes it outdated.
     private bool WasSenderReplaced(RaftMessage snapshot)
-        => _starts.NewestOf(ReplicaId.From(snapshot.From)).Process != snapshot.Process && IsOfAnotherCopy(snapshot);
+        => _starts.NewestOf(ReplicaId.From(snapshot.From)).Process != snapshot.Process && IsOfClone(snapshot);
 
-    private bool IsOfAnotherCopy(RaftMessage message) => IsOfAnotherCopy(
+    private bool IsOfClone(RaftMessage message) => IsOfClone(
         message.From, message.Boots, message.Process, (message.Opened, message.Held),
         message.Type is MessageType.MessagePreVote or MessageType.MessagePreVoteReply
             or MessageType.MessageVote or MessageType.MessageVoteReply);
 
-    private bool IsOfAnotherCopy(
+    private bool IsOfClone(
         Replica sender, ulong boots, ulong process, (ulong Opened, ulong Held) log, bool isOfElection = false)
     {
         var from = ReplicaId.From(sender);
