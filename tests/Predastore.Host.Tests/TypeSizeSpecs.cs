@@ -10,7 +10,7 @@ namespace Predastore.Host.Tests;
 /// </summary>
 public sealed partial class TypeSizeSpecs
 {
-    private const int LinesMax = 2500;
+    private const int LinesMax = 2300;
 
     [Theory]
     [InlineData("Shards")]
