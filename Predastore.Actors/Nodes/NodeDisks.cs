@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
-using Predastore.Actors.DiskCopies;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Stores;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
@@ -83,7 +83,7 @@ internal sealed partial class NodeDisks(
         Task[] ends;
         lock (_opened)
         {
-            ends = [.. _aside, .. _opened.Values.Select(disk => Task.Run(disk.Store.Dispose, CancellationToken.None))];
+            ends = [.. _aside, .. _opened.Values.Select(disk => disk.Queue.Call(disk.Store.Dispose))];
             _opened.Clear();
         }
 

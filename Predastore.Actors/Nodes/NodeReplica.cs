@@ -31,9 +31,8 @@ internal sealed class NodeReplica : IDisposable
     private readonly Topology.ITopology _topology;
     private readonly MetadataSpace _space;
     private readonly MetadataEndpoint _endpoint;
-    private readonly ReplicaHealth _health = new(TimeProvider.System);
     private readonly FolderWatch _watch;
-    private readonly ReplicaCopies? _copies;
+    private readonly NodeMirror? _copies;
     private readonly string? _sharedDisk;
     private readonly ConcurrentDictionary<string, string> _fileSystems = [];
 
@@ -63,7 +62,6 @@ internal sealed class NodeReplica : IDisposable
         _watch = new FolderWatch(disk, databases, folder)
         {
             IsAlone = settings.System.Timing == TimingProfile.Alone,
-            Health = _health,
             Mirror = _copies?.Mirror,
         };
         var raft = new RaftReplicaSettings
@@ -89,7 +87,7 @@ internal sealed class NodeReplica : IDisposable
             Shell = shell => shell with
             {
                 History = new HistorySettings(disk, folder, history),
-                Copy = DiskCopies,
+                Copy = MetadataCopies,
                 Advice = advice,
                 Compaction = settings.Compaction ?? shell.Compaction.On(_space.Budget.Space.TotalBytes),
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
@@ -112,12 +110,12 @@ internal sealed class NodeReplica : IDisposable
             && (settings.RepairsReplica || settings.Repair is { MayHaveUnknownPeers: true });
         Scrub = new ReplicaScrub(Raft, Machine, _copies?.Mirror, plainDisk, plainDatabases, TimeProvider.System)
         {
-            DiskCopies = () => DiskCopies,
+            MetadataCopies = () => MetadataCopies,
         };
-        Raft.Group.HasDiskFault = () => _health.Fault is not null;
+        Raft.Group.HasDiskFault = () => _watch.Health.Trouble is not null;
         Raft.Group.SharesDiskCondition = () => Machine.ClusterFeatureLevel >= Feature.VoterDisks;
         Raft.Group.SharesLogMarks = () => Machine.ClusterFeatureLevel >= Feature.LogMarks;
-        Machine.DiskFailed += _health.Fail;
+        Machine.DiskFailed += _watch.Health.NoteTrouble;
         Machine.DiskFailed += _ => Scrub.BeginNow();
         Machine.Quarantined += _ => Scrub.BeginNow();
         _copies?.SourceDamaged += Scrub.BeginNow;
@@ -143,7 +141,7 @@ internal sealed class NodeReplica : IDisposable
     public MetadataMachine Machine { get; }
 
     /// <summary>The copies on the data disks. Set before the actors start.</summary>
-    public IStateCopy? DiskCopies { get; set; }
+    public IMetadataCopies? MetadataCopies { get; set; }
 
     public ReplicaScrub Scrub { get; }
 
@@ -161,13 +159,13 @@ internal sealed class NodeReplica : IDisposable
     public bool IsHeld
         => (AwaitsPeers || Raft.Group.Fault is not null) && Status is { IsSoleVoter: true, Phase: RaftPhase.Running };
 
-    public bool IsHung => _health.IsHung;
+    public bool IsHung => _watch.Health.IsStalled;
 
     /// <summary>What the node does about its fault, or what the operator must do; else empty.</summary>
     public string Outlook { get; set; } = "";
 
     /// <summary>The mirror on this node's disks; null if it has none.</summary>
-    public ReplicaCopies? Copies => _copies;
+    public NodeMirror? Copies => _copies;
 
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }
@@ -180,21 +178,21 @@ internal sealed class NodeReplica : IDisposable
     public bool Answers => Status is { Phase: RaftPhase.Running, Readable: true, Leader: not null }
         && !IsOutOfService && !IsHeld;
 
-    public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !_health.IsHung;
+    public bool Leads => Status is { Phase: RaftPhase.Running, Role: RaftRole.Leader } && !IsHung;
 
     /// <summary>True if its disk or its files keep it from working. A leader serves what it can until it is replaced.</summary>
     public bool IsOutOfService => Status is { Phase: RaftPhase.Recovering or RaftPhase.Refused, Reason.Length: > 0 }
-        || (_health.Fault is not null && !Leads);
+        || (_watch.Health.Trouble is not null && !Leads);
 
     /// <summary>True if it is out of service, and no other node has a replica.</summary>
     public bool StopsRequests => IsOutOfService && IsOnlyReplica;
 
     /// <summary>True while it is getting its state back and makes progress, and no other node has a replica.</summary>
-    public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _health.Fault is null
+    public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _watch.Health.Trouble is null
         && Status.Phase is RaftPhase.Recovering or RaftPhase.Running;
 
     /// <summary>What is wrong with it; empty if nothing is.</summary>
-    public string Reason => _health.Fault is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
+    public string Reason => _watch.Health.Trouble is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
         ? $"its disk is failing ({fault}). Check the disk; the replica resumes by itself when the disk works again."
         : WithOutlook(Raft.Group.Fault?.Reason
             ?? (Status is { Phase: RaftPhase.Running, Abstains: true } ? MirrorSurvey.Waits : Status.Reason));
@@ -212,7 +210,7 @@ internal sealed class NodeReplica : IDisposable
         return _sharedDisk is null ? FileSystemOf(disk) == FileSystemOf(Raft.Settings.DataPath) : _sharedDisk == disk;
 
         string FileSystemOf(string directory) => _fileSystems.GetOrAdd(
-            directory, static path => DiskThread.AnswerOr("", () => MountTable.Read().FileSystemOf(path)));
+            directory, static path => DiskQueue.Of(path).AnswerOr("", () => MountTable.Read().FileSystemOf(path)));
     }
 
     /// <summary>Adds the replica's actors to an actor system that is being built.</summary>
@@ -270,7 +268,7 @@ internal sealed class NodeReplica : IDisposable
         _watch.Dispose();
 
         // Closing flushes the state, and the journal has all that it would write.
-        if (!_health.IsHung)
+        if (!IsHung)
             Machine.Dispose();
         _copies?.Dispose();
         _raftMetrics.Dispose();
@@ -298,10 +296,10 @@ internal sealed class NodeReplica : IDisposable
     private string WithOutlook(string reason)
         => reason.Length == 0 || Outlook is "" ? reason : $"{reason.TrimEnd('.')}. {Outlook}.";
 
-    private ReplicaCopies? OpenCopies(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
+    private NodeMirror? OpenCopies(ClusterNodeSettings settings, string folder, IDisk disk, IOrderedKvFactory databases)
     {
         WasRolledBack = Replacement.Finish();
-        var copies = ReplicaCopies.Open(settings, folder, disk, databases);
+        var copies = NodeMirror.Open(settings, folder, disk, databases);
         if (copies is null)
             JournalRewrite.Resume(disk, ReplicaFolder.JournalOf(folder));
         return copies;

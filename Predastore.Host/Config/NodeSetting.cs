@@ -214,8 +214,7 @@ internal static class NodeSetting
         Flag = "--encryption-key-file FILE",
         Variables = [KeyFileVariable],
         Default = [],
-        Help = "The master key file: 32 bytes for each key, mode 0600. Repeat the flag for several files. Without it, "
-            + "'s3d server' keeps the key with the data. For a new store, 's3d server' creates a missing file.",
+        Help = "The master key file: 32 bytes for each key, mode 0600. Repeat the flag for several files.",
     };
 
     public static readonly SettingRow<HostPort?> MetricsListen = new(Local, new("address", MetricsAddress.Parse))

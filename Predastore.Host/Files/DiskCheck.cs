@@ -19,8 +19,8 @@ internal static class DiskCheck
     public static async Task<IEnumerable<DiskPath>> FindWorkingAsync(NodePlan plan, Action<string> checkRoom)
     {
         Task<string?>[] looks =
-            [.. plan.Disks.Select(storage => DiskThread.Start(() => WhyNot(plan, storage, checkRoom)))];
-        await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskThread.AnswerMax));
+            [.. plan.Disks.Select(storage => DiskQueue.Of(storage.Folder).Call(() => WhyNot(plan, storage, checkRoom)))];
+        await Task.WhenAny(Task.WhenAll(looks).WaitAsync(DiskDeadlines.Look));
         if (looks.Length > 0 && looks.All(look => look is { IsCompletedSuccessfully: true, Result: not null }))
             throw new StartupException($"node {plan.Node} cannot find any of its disks. {await looks[0]}");
         return [.. plan.Disks.Where((_, i) => looks[i] is { IsCompletedSuccessfully: true, Result: null })];

@@ -64,5 +64,6 @@ internal static class NodeFiles
 
     private static IEnumerable<string> MinioBucketsAround(NodePlan node)
         => node.Disks.Select(storage => storage.Folder).Append(node.Db).Append(node.Self.Folder).OfType<string>()
-            .Select(folder => DiskThread.AnswerOr(null, () => MinioVolume.FindBucketAround(folder))).OfType<string>().Distinct();
+            .Select(folder => DiskQueue.Of(folder).AnswerOr(null, () => MinioVolume.FindBucketAround(folder)))
+            .OfType<string>().Distinct();
 }

@@ -64,7 +64,8 @@ internal static class OpenFiles
     // Every segment of a disk is open.
     private static int SegmentsMax(DiskPath storage)
     {
-        long bytes = DiskThread.AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
+        long bytes = DiskQueue.Of(storage.Folder)
+            .AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
         var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Id, Guid.Empty).SizedFor(bytes);
         int full = 1 + (int)(bytes / options.SegmentBytesMax);
         return full <= NewSegmentsMax ? full : Math.Min(full, Segments(storage) + NewSegmentsMax);
@@ -73,7 +74,7 @@ internal static class OpenFiles
     private static int Segments(DiskPath storage)
     {
         string folder = Path.Combine(storage.Folder, SegmentStore.SegmentsFolder);
-        return 1 + DiskThread.AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
+        return 1 + DiskQueue.Of(storage.Folder).AnswerOr(0, () => Directory.EnumerateFiles(folder).Count());
     }
 
     // What is made later lies on the disk of the nearest folder that is there.

@@ -97,5 +97,6 @@ internal static class ActorSettings
     }
 
     private static bool BeganAlone(string replica)
-        => DiskThread.AnswerOr(false, () => ReplicaFolder.InitialOf(new FileDisk(), new RocksKvFactory(), replica).Voters is [_]);
+        => DiskQueue.Of(replica)
+            .AnswerOr(false, () => ReplicaFolder.InitialOf(new FileDisk(), new RocksKvFactory(), replica).Voters is [_]);
 }

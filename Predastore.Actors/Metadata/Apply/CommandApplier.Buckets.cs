@@ -23,7 +23,7 @@ internal sealed partial class CommandApplier
             return exists;
         }
 
-        if (HeedWrapping([create.Key?.Blob]) is { } retired) return retired;
+        if (_context.MasterKeys.AdmitSecrets([create.Key?.Blob]) is { } retired) return retired;
         var row = new BucketRow
         {
             Name = create.Name,
@@ -68,7 +68,7 @@ internal sealed partial class CommandApplier
 
         if (CheckTargets(row, update.Notifications) is { } unknown) return unknown;
         if (update.Links is not null && _replication.CheckRules(row, update.Links) is { } unlinked) return unlinked;
-        if (HeedWrapping([update.AddKey?.Blob]) is { } retired) return retired;
+        if (_context.MasterKeys.AdmitSecrets([update.AddKey?.Blob]) is { } retired) return retired;
         row.Versioning = versioning;
         row.ObjectLock = objectLock;
         if (update.HasAcl) (row.Acl, row.Grants) = (update.Acl, null);
@@ -98,7 +98,7 @@ internal sealed partial class CommandApplier
     }
 
     // A cursor steps over every deleted key that is not compacted yet, and all writes of the cluster would wait for that.
-    private bool HasVersions(BucketRow bucket)
+    public bool HasVersions(BucketRow bucket)
     {
         if (_rows.Counters().IsAllCounted && _rows.FeatureLevel >= Feature.EmptyByUsage)
             return _rows.BucketUsage(bucket.Id).Used is not { Objects: 0, DeleteMarkers: 0 };
