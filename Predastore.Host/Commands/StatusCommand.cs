@@ -39,7 +39,7 @@ internal static class StatusCommand
             if (status.Warnings.Count == 0)
                 status = HealthReasons.AddTo(status);
             if (target.ConfigOf(result, context) is { } config)
-                status = status with { Warnings = [.. status.Warnings, .. KeyCopies.Warnings(config, status.MasterKeys)] };
+                status = status with { Warnings = [.. status.Warnings, .. SetupKeyFiles.Warnings(config, status.MasterKeys)] };
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(status, ClusterStatusJson.Default.ClusterStatus));
             else

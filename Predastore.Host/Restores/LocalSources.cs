@@ -27,10 +27,10 @@ internal sealed class LocalSources(RestoreTarget target, TextWriter output)
         else if (replicas.Length > 0)
             Add(RecoverySource.Replica, hasAll, () => SurvivorRestore.Examine(RecoverySource.Replica, target, replicas));
 
-        var copies = new FoundCopies(target, output);
+        var copies = new FoundMetadataCopies(target, output);
         copies.PrintUnreadable();
         foreach ((int age, MetadataCopy[] history) in copies.Histories.Index())
-            Add(history[0].Name, wasInUse: age == 0, () => CopyRestore.Examine(target, history, output, cancel));
+            Add(history[0].Name, wasInUse: age == 0, () => MetadataCopyRestore.Examine(target, history, output, cancel));
         foreach (IGrouping<string, string> aside in target.SetAside
             .GroupBy(path => path[path.LastIndexOf(MirrorSettings.SetAsidePrefix, StringComparison.Ordinal)..]
                 .Split(Path.DirectorySeparatorChar)[0])

@@ -48,7 +48,7 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
     public async Task<ExitCode> RestoreFromDisksAsync(string? copy, CancellationToken cancel)
     {
         using RestoreTarget target = OpenDisks();
-        using var restore = new CopyRestore(target, Context.Out);
+        using var restore = new MetadataCopyRestore(target, Context.Out);
         return await restore.RunAsync(CreateRestorer(), copy, cancel);
     }
 
@@ -56,7 +56,7 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
     public ExitCode ListCopies()
     {
         using RestoreTarget target = OpenDisks();
-        new FoundCopies(target, Context.Out).List();
+        new FoundMetadataCopies(target, Context.Out).List();
         return ExitCode.Ok;
     }
 

@@ -5,7 +5,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
-using static Predastore.Host.Deployment.Keys.KeyCopyRules;
+using static Predastore.Host.Deployment.Keys.KeyFileRules;
 using static Predastore.Host.Deployment.Keys.RawKeys;
 
 namespace Predastore.Host.Deployment.Keys;

@@ -11,18 +11,18 @@ namespace Predastore.Host.Restores;
 /// journals. Invariants: both are only read, so the restore can be repeated; and any evidence of later changes that were not
 /// recovered is printed and fails the command. A node without a copy restores from its own replica. Single use.
 /// </summary>
-internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDisposable
+internal sealed class MetadataCopyRestore(RestoreTarget target, TextWriter output) : IDisposable
 {
     private readonly DirectoryInfo _scratch = Directory.CreateTempSubdirectory("s3d-restore-");
 
     private string OtherNodes => target.Cluster!.Nodes.Any(node => node != target.Node)
-        ? $"\nThe copies on other nodes were NOT compared. {FoundCopies.OnOtherHosts}."
+        ? $"\nThe copies on other nodes were NOT compared. {FoundMetadataCopies.OnOtherHosts}."
         : "";
 
     /// <summary>Rebuilds the copies of one history, and changes nothing.</summary>
     public static RecoverySource Examine(RestoreTarget target, MetadataCopy[] copies, TextWriter output, CancellationToken cancel)
     {
-        using var trial = new CopyRestore(target, output);
+        using var trial = new MetadataCopyRestore(target, output);
         using RebuiltState state = trial.Rebuild(copies, cancel);
         string[] lost = trial.Extend(state, copies, isChosen: true, TextWriter.Null);
         return new RecoverySource(copies[0].Name, state.Copy.Directory, state.Position, state.End.TimeMs, RestoreAsync)
@@ -32,13 +32,13 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
 
         async Task<ExitCode> RestoreAsync(Restorer restorer, CancellationToken token)
         {
-            using var restore = new CopyRestore(target, output);
+            using var restore = new MetadataCopyRestore(target, output);
             return await restore.RunAsync(restorer, copies[0].Name, token);
         }
     }
 
     /// <param name="restorer">Asks for confirmation, verifies the shards, and installs the metadata.</param>
-    /// <param name="named">See <see cref="FoundCopies.Choose"/>.</param>
+    /// <param name="named">See <see cref="FoundMetadataCopies.Choose"/>.</param>
     /// <param name="cancel">Cancels the restore.</param>
     public async Task<ExitCode> RunAsync(Restorer restorer, string? named, CancellationToken cancel)
     {
@@ -50,7 +50,7 @@ internal sealed class CopyRestore(RestoreTarget target, TextWriter output) : IDi
                 ExitCode.Usage);
         }
 
-        var found = new FoundCopies(target, output);
+        var found = new FoundMetadataCopies(target, output);
         if (named is null && found.IsEmpty && target.Replicas.ToArray() is [_, ..] replicas)
         {
             found.List();

@@ -6,7 +6,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Host.Restores;
 
 /// <summary>The copies of the metadata on the data disks of a stopped node, and the choice among them.</summary>
-internal sealed class FoundCopies
+internal sealed class FoundMetadataCopies
 {
     public const string OnOtherHosts =
         "Run 's3d recover' with --dry-run for each node that survives, and recover the one with the highest entry";
@@ -15,7 +15,7 @@ internal sealed class FoundCopies
     private readonly RestoreTarget _target;
     private readonly TextWriter _output;
 
-    public FoundCopies(RestoreTarget target, TextWriter output)
+    public FoundMetadataCopies(RestoreTarget target, TextWriter output)
     {
         (_target, _output) = (target, output);
         foreach (string disk in target.Disks.Values)

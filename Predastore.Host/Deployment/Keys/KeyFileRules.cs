@@ -10,7 +10,7 @@ namespace Predastore.Host.Deployment.Keys;
 internal sealed record KeyCopy(byte[] Bytes, DateTime Time);
 
 /// <summary>What each copy of a key file should hold. The rules tell damage from an operator's edit. Pure.</summary>
-internal static partial class KeyCopyRules
+internal static partial class KeyFileRules
 {
     // Two random keys agree in so many bytes with a probability below 2^-68.
     private const int SameBytesMin = 12;

@@ -7,7 +7,7 @@ namespace Predastore.Host.Setup;
 /// The copies of the master key in the folder of <c>s3d setup</c>. No node reads them, so nothing else shows that they are
 /// outdated before a restore or a new host needs them.
 /// </summary>
-internal static class KeyCopies
+internal static class SetupKeyFiles
 {
     /// <summary>A warning for each key that the cluster needs, and that key files beside a cluster file lack.</summary>
     public static IEnumerable<string> Warnings(string configFile, MasterKeyList? keys)
