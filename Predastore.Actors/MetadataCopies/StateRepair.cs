@@ -1,4 +1,3 @@
-using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.MetadataCopies;

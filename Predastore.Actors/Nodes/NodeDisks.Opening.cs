@@ -1,6 +1,5 @@
 using Predastore.Actors.Nodes.Wire;
 using Predastore.Actors.Stores;
-using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
 

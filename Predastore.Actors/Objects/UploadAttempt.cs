@@ -5,7 +5,6 @@ using Predastore.Actors.Stores;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
-using Predastore.Shards.Striping;
 
 namespace Predastore.Actors.Objects;
 

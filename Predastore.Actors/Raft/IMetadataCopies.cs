@@ -1,5 +1,3 @@
-using Predastore.Actors.Raft.Core;
-
 namespace Predastore.Actors.Raft;
 
 /// <summary>A copy of the state outside the replica's directory. It follows the log, and can rebuild a damaged state.</summary>

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Akka.Actor;
-using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Tracing;
 
 namespace Predastore.Actors.Raft;

@@ -1,8 +1,6 @@
 using System.Text;
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Shards;
-using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Sites;
 

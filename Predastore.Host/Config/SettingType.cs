@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-
 namespace Predastore.Host.Config;
 
 /// <summary>What a path in a setting is relative to.</summary>

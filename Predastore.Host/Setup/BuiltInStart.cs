@@ -1,6 +1,5 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.ClusterFiles;
-using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Plans;

@@ -1,4 +1,3 @@
-using Predastore.Actors.Nodes;
 using Predastore.Shards;
 
 namespace Predastore.Http.Admin;

@@ -5,7 +5,6 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Sites;
 using Predastore.Http.Remotes;
-using Predastore.Http.Replication;
 using Predastore.Http.Requests;
 
 namespace Predastore.Http.Sites;

@@ -1,4 +1,3 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Queries;

@@ -1,5 +1,3 @@
-using Predastore.Host.Deployment.Members;
-
 namespace Predastore.Host.Deployment.Definition;
 
 /// <summary>The ports on which a member listens for the other ones.</summary>

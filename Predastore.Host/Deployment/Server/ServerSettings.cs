@@ -3,7 +3,6 @@ using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Ldap;
-using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Deployment.Server;
 

@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using Predastore.Host.Config;
-using Predastore.Http.Protocol;
 
 namespace Predastore.Host.Deployment.Server;
 

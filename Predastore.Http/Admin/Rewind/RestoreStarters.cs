@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Objects;
 using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
