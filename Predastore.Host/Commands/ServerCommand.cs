@@ -29,9 +29,9 @@ internal static class ServerCommand
         Option<bool> anonymous = CommonOptions.Switch("--anonymous", "Do not print the generated root credentials.");
         var command = new Command("server", "Run a single server, or one host of a cluster. It uses plain HTTP by default, "
             + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD. It keeps the master key with "
-            + "the data, unless --encryption-key-file names a file, which a new store creates. It also reads MinIO's variables, such "
-            + "as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS and MINIO_CONFIG_ENV_FILE, and "
-            + $"{string.Join(", ", OwnVariables())}.")
+            + "the data, unless --encryption-key-file names a file, which a new store creates. It also reads MinIO's "
+            + "variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS and MINIO_CONFIG_ENV_FILE, "
+            + $"and {string.Join(", ", OwnVariables())}.")
         {
             directories, check, verbose, quiet, anonymous,
         };

@@ -3,7 +3,7 @@ using static Predastore.Host.Config.SettingTypes;
 
 namespace Predastore.Host.Config;
 
-/// <summary>The flags and keys that only a node with a cluster file has. <see cref="NodeSetting"/> has those of every node.</summary>
+/// <summary>The flags and keys that only a node with a cluster file has, besides <see cref="NodeSetting"/>.</summary>
 internal static class FileSetting
 {
     public static readonly SettingGroup Cluster = new("cluster"), Tls = new("tls"), Flags = new();
@@ -32,7 +32,7 @@ internal static class FileSetting
     public static readonly SettingRow<uint?> Node = new(Flags, new("number", given => Id(given.Text)) { Flag = FlagKind.Id })
     {
         Flag = "--node N",
-        Help = "The node to run. Without it, this process runs all nodes of the cluster file, which must have loopback addresses.",
+        Help = "The node to run. Without it, this process runs all nodes of the file, which must have loopback addresses.",
     };
 
     public static readonly SettingRow<string?> BasePath = new(Flags, Optional(Text))

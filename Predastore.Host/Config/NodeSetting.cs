@@ -204,7 +204,7 @@ internal static class NodeSetting
         NatsClientKey = new(Nats, "client_key", NodeFile) { Help = "The private key of that certificate (PEM)." };
 
     public static readonly SettingRow<TransportChoice> TransportKind = new(Transport, "kind", SettingTypes.TransportKind)
-    { Help = "How shards travel between nodes. With quic, a node does not start without that library. With tls, it uses no UDP." };
+    { Help = "How shards travel between nodes. With quic, a node needs that library to start. With tls, it uses no UDP." };
 
     public static readonly SettingRow<int?> PlainReadsPort = new(Transport, "plain_reads_port", Optional(Port))
     { Help = "Turns on plain reads, on this TCP port of every node." };

@@ -69,7 +69,7 @@ internal abstract class SettingRow
     /// </summary>
     public string? Guard { get => field ?? Group.Guard ?? (Type.Path is PathKind.None ? null : Name); init; }
 
-    /// <summary>The feature level from which the shared settings may have the key. An older node would not start with it.</summary>
+    /// <summary>The feature level from which the shared settings may have the key. Older nodes refuse it.</summary>
     public uint Level { get; init; }
 
     public bool IsSecret { get; init; }

@@ -24,7 +24,7 @@ internal sealed class SettingValues
     /// <summary>The settings that some layer has set.</summary>
     public IEnumerable<SettingRow> Rows => _entries.Keys;
 
-    /// <summary>Reads flags or variables. The function returns the one that counts for a row, so a losing one may be wrong.</summary>
+    /// <summary>Reads flags or variables. The function returns the one that counts for a row; only that is parsed.</summary>
     /// <exception cref="StartupException">A value is wrong.</exception>
     public static SettingValues Read(IEnumerable<SettingRow> rows, Func<SettingRow, Given?> find) => new(
         from row in rows let given = find(row) where given is not null select Entry.Of(row, given, row.Type.Read(given)), []);
@@ -120,7 +120,7 @@ internal sealed class SettingValues
         string OfNode(string path) => path.Replace(NodeSetting.NodePlaceholder, $"{node}", StringComparison.Ordinal);
     }
 
-    /// <summary>What another host or a later command can take: the keys of <see cref="NodeSetting.Tables"/>, except addresses.</summary>
+    /// <summary>What another host or a later command can take: the keys of the shared tables, except addresses.</summary>
     public SettingTables ToTables()
     {
         var tables = new SettingTables();

@@ -2,7 +2,7 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Config;
 
-/// <summary>Reads the file of <c>s3d server --config</c> and the shared settings, which have only <see cref="NodeSetting.Tables"/>.</summary>
+/// <summary>Reads the file of <c>s3d server --config</c> and the shared settings.</summary>
 internal static class SettingsFile
 {
     private const int FileBytesMax = 1 << 20;

@@ -33,7 +33,7 @@ internal sealed record NodeContext(
 
     public bool HasJustStarted => TimeProvider.System.GetElapsedTime(_startedAt) < StartMax;
 
-    /// <inheritdoc cref="INodeHealth.ServingNodes"/>
+    /// <summary>How many nodes take requests.</summary>
     public int ServingNodes => _nodes.Count(Node.Topology.IsUsable);
 
     /// <summary>The account that admin actions and imports use by default.</summary>

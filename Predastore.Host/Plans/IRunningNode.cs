@@ -7,9 +7,7 @@ namespace Predastore.Host.Plans;
 internal delegate Task<IRunningNode> NodeStarter(
     NodePlan plan, IMembership membership, NodeProcess process, CancellationToken cancel);
 
-/// <summary>
-/// A node that was started. Disposing stops it in order: load balancers and other nodes are told, requests end, the node leaves, files close.
-/// </summary>
+/// <summary>A node that was started. Disposing stops it gracefully.</summary>
 internal interface IRunningNode : IAsyncDisposable
 {
     NodePlan Plan { get; }

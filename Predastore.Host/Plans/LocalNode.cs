@@ -36,7 +36,7 @@ internal sealed record LocalNode(uint Node, string Folder, InputFacts Facts, Cli
     /// <summary>True if all nodes of the cluster run in this process, and the in-process transport joins them.</summary>
     public bool SharesProcess { get; init; }
 
-    /// <inheritdoc cref="ClusterNodeSettings.FencedDisks"/>
+    /// <summary>The disks that must not be opened, each with the reason.</summary>
     public IReadOnlyDictionary<uint, string> FencedDisks { get; init; } = new Dictionary<uint, string>();
 
     /// <summary>Null if there is no MinIO volume.</summary>

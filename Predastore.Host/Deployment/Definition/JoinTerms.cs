@@ -5,7 +5,7 @@ namespace Predastore.Host.Deployment.Definition;
 /// <summary>What the hosts without a cluster file take from the file of one node.</summary>
 /// <param name="Node">That node. Only it changes the terms, so that files which differ cannot make them alternate.</param>
 /// <param name="Name">The name of the cluster.</param>
-/// <param name="Toml">Its settings, with absolute paths. It has no addresses, and no transport, which older hosts refuse there.</param>
+/// <param name="Toml">Its settings, with absolute paths. It has no addresses, and no transport: older hosts refuse that.</param>
 /// <param name="Transport">How shards travel.</param>
 /// <param name="PlainReadsPort">The port for sealed fragments; null for none.</param>
 internal sealed record JoinTerms(uint Node, string Name, string Toml, TransportChoice Transport, int? PlainReadsPort)

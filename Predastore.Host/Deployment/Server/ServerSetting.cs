@@ -7,9 +7,7 @@ using static Predastore.Host.Config.SettingTypes;
 
 namespace Predastore.Host.Deployment.Server;
 
-/// <summary>
-/// The flags and variables with which <c>s3d server</c> describes its host. <see cref="NodeSetting"/> has the settings of every node.
-/// </summary>
+/// <summary>The flags and variables that describe a host to <c>s3d server</c>, besides <see cref="NodeSetting"/>.</summary>
 internal static class ServerSetting
 {
     public static readonly SettingGroup Group = new();

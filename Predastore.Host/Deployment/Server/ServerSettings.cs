@@ -6,7 +6,7 @@ using Predastore.Http.Admin.Ldap;
 
 namespace Predastore.Host.Deployment.Server;
 
-/// <summary>What the flags and variables of <c>s3d server</c> ask for. A flag wins over our variable, and that over MinIO's.</summary>
+/// <summary>The flags and variables of <c>s3d server</c>. A flag wins over our variable, and that over MinIO's.</summary>
 /// <param name="Values">The rows of <see cref="ServerSetting.All"/>.</param>
 /// <param name="CertificateSearch">The certificate that they name. The settings file may name one too.</param>
 /// <param name="Root">Null if the store makes its own.</param>

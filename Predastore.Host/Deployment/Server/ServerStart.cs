@@ -94,8 +94,8 @@ internal sealed class ServerStart(
         ClusterMap map = input.MapOf(member);
         SettingValues values = host.Resolve(member.Definition, shared).ForNode(member.Node, StorePaths.NodeOf(storage.Home, member.Node));
         DirectorySetup setup = storage.SetupOf(member, deferred);
-        LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root)
-            with { MinioImport = import, Ldap = settings.Ldap };
+        LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root);
+        self = self with { MinioImport = import, Ldap = settings.Ldap };
         var plan = new NodePlan(map, self, WithFindings(values, member, storage, self));
         var run = new MemberRun(plan, location, root, keys.Root is not null, shared, rejected, attempt.Restart)
         {

@@ -16,8 +16,8 @@ using Predastore.Shards;
 namespace Predastore.Host.Features.Backups;
 
 /// <summary>
-/// Backups, their schedule, and the commands that end a recovery. Every node exports the metrics of the schedule, so that the alert
-/// also fires if the leader has no <c>[backup]</c>. A new schedule replaces the jobs, and so interrupts a running backup.
+/// Backups, their schedule, and the commands that end a recovery. Every node exports the metrics of the schedule, so that the
+/// alert also fires if the leader has no <c>[backup]</c>. A new schedule replaces the jobs, and so interrupts a running backup.
 /// </summary>
 internal sealed class BackupFeature : NodeFeature
 {

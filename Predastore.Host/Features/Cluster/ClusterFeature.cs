@@ -9,7 +9,7 @@ using Predastore.Http.Server;
 
 namespace Predastore.Host.Features.Cluster;
 
-/// <summary>The hosts, disks, replicas and feature level of the cluster: the member's jobs, the reconciler, and their commands.</summary>
+/// <summary>The hosts, disks, replicas and feature level of the cluster, and the reconciler that keeps them as defined.</summary>
 internal sealed class ClusterFeature : NodeFeature
 {
     private readonly CurrentCluster _cluster;
