@@ -20,6 +20,8 @@ internal sealed class NetworkPhase : IAsyncDisposable
     public NetworkPhase(LocalPhase local, ILoggerFactory loggers)
     {
         ClusterNodeSettings settings = local.Settings;
+        if (settings.Transport == TransportPreference.Quic && !QuicSupport.IsSupported)
+            throw new NodeRefusedException(QuicSupport.MissingLibrary);
         _addresses = settings.Peers;
         Transport = new ClusterTransport(
             settings.System.Trust, settings.Transport, settings.Hub, null,

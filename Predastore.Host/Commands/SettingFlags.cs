@@ -52,7 +52,8 @@ internal sealed class SettingFlags(params IEnumerable<SettingRow> settings)
             FlagKind.LogLevel => new Option<LogLevel?>(name, aliases),
             _ => new Option<string?>(name, aliases),
         };
-        string[] overridden = [.. row.Variables.Take(1).Select(variable => $"${variable}"), .. row.Key is null ? [] : new[] { row.Name }];
+        string[] overridden
+            = [.. row.Variables.Take(1).Select(variable => $"${variable}"), .. row.Key is null ? [] : new[] { row.Name }];
         option.HelpName = row.Flag.Split(' ').FirstOrDefault(word => !word.StartsWith('-'));
         option.Description = row.Help + (row.DefaultText is { } text ? $" Default: {text}." : "")
             + (overridden is [] ? "" : $" Overrides {string.Join(" and ", overridden)}.");

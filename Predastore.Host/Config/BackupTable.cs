@@ -81,10 +81,15 @@ public sealed record BackupTable(string Repository, TimeSpan Every, TimeSpan At)
 
         if (Array.Find([BackupEndpoint, BackupKeyId, BackupSecretFile], row => !backup.Has(row)) is { } missing)
             throw backup.Missing(missing, "a repository in a bucket needs endpoint, access_key_id and secret_file");
-        if (!Urls.TryParse(backup.Of(BackupEndpoint)!, out Uri? url) || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
+        if (!Urls.TryParse(backup.Of(BackupEndpoint)!, out Uri? url)
+            || url is not { Scheme: "https" or "http", Query: "", UserInfo: "" })
             throw backup.Wrong(BackupEndpoint, "endpoint is not a valid URL; write it like \"https://s3.example.com\"");
         if (url.Scheme == "http" && !HostAddress.IsLoopback(url.Host))
-            throw backup.Wrong(BackupEndpoint, "endpoint uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
+        {
+            throw backup.Wrong(
+                BackupEndpoint, "endpoint uses plain HTTP, which is allowed only on loopback; use https or a tunnel");
+        }
+
         if (url.Scheme == "http" && backup.Has(BackupCa))
             throw backup.Wrong(BackupCa, "ca has no effect without TLS; begin endpoint with https://");
         if (backup.Of(BackupRegion)?.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.') == false)

@@ -30,8 +30,8 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
     public int HostsSpared(int hosts, int disksPerHost)
     {
         int shardsPerHost = (Data + Parity + hosts - 1) / hosts;
-        // A write needs one disk more than there are parity shards.
-        int hostsToWrite = (Parity + disksPerHost) / disksPerHost;
+        // A write needs one disk more than there are parity shards, and two hosts.
+        int hostsToWrite = Math.Max(2, (Parity + disksPerHost) / disksPerHost);
         return Math.Max(0, Math.Min(Math.Min(Parity / shardsPerHost, (Replicas - 1) / 2), hosts - hostsToWrite));
     }
 
@@ -46,11 +46,7 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
             return "There is one copy of all data and metadata, so the loss of a disk loses objects. Use this only to try Predastore.";
         string disks = Parity == 1 ? "one disk" : $"{Parity} disks";
         if (hosts == 2 && Replicas > 2 && Parity >= (Data + Parity + 1) / 2)
-        {
-            return "Objects can be read while one host is down. "
-                + $"To store objects above 4 KiB during the outage, each host needs {Parity + 1} disks.{size}";
-        }
-
+            return $"Objects can be read while one host is down. Uploads above 4 KiB then need a third host with disks.{size}";
         return hosts == 1
             ? $"Objects and metadata survive the loss of {disks} or of the system disk, but not of the host.{size} "
                 + "Run 's3d admin backup' regularly."

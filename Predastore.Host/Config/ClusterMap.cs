@@ -67,7 +67,8 @@ internal record ClusterMap
     public DiskPath[] DisksOf(uint node, string folder) =>
     [
         .. StoragesOf(node).Select(entry => new DiskPath(
-            entry.Id, Path.GetFullPath(entry.Path, folder), entry.IndexPath is { } index ? Path.GetFullPath(index, folder) : null)),
+            entry.Id, Path.GetFullPath(entry.Path, folder),
+            entry.IndexPath is { } index ? Path.GetFullPath(index, folder) : null)),
     ];
 
     /// <summary>What a running node takes from a map.</summary>
@@ -82,6 +83,9 @@ internal record ClusterMap
     {
         uint[] disks = [.. nodes.SelectMany(StoragesOf).Select(entry => entry.Id)];
         if (settings.Of(NodeSetting.NewDisks).Except(disks).FirstOrDefault() is not 0 and var unknown)
-            throw new StartupException($"--new-disk {unknown} is not a disk of this node; its disks are {string.Join(", ", disks)}");
+        {
+            throw new StartupException(
+                $"--new-disk {unknown} is not a disk of this node; its disks are {string.Join(", ", disks)}");
+        }
     }
 }

@@ -8,7 +8,8 @@ internal static class FileSetting
 {
     public static readonly SettingGroup Cluster = new("cluster"), Tls = new("tls"), Flags = new();
 
-    public static readonly SettingRow<string> ClusterName = new(Cluster, "name", Text.Then((name, _) => CanonicalText.Compose(name)))
+    public static readonly SettingRow<string> ClusterName = new(
+        Cluster, "name", Text.Then((name, _) => CanonicalText.Compose(name)))
     { Default = ClusterMap.DefaultName, Help = "The name of the cluster in logs and in the status." };
 
     public static readonly SettingRow<string?> PeerBind = new(Cluster, "bind", ListenHost)
@@ -57,7 +58,8 @@ internal static class FileSetting
     public static string FolderOf(ClusterMap file, SettingValues given, uint node)
     {
         string? root = given.Of(BasePath) is { Length: > 0 } path ? path : null;
-        if (root is null && !file.Dbs.Select(db => db.Path).Concat(file.Storages.Select(disk => disk.Path)).All(Path.IsPathRooted))
+        if (root is null
+            && !file.Dbs.Select(db => db.Path).Concat(file.Storages.Select(disk => disk.Path)).All(Path.IsPathRooted))
             throw new StartupException($"{file.Source} has relative paths; specify their base directory with --base-path DIR");
         return Path.Combine(Path.GetFullPath(root ?? "."), $"node-{node}");
     }

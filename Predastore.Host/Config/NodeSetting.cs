@@ -335,10 +335,18 @@ internal static class NodeSetting
         if (console is not null && (console == port || console == plain))
             throw s3.Wrong(ConsolePort, $"console_port is {console}, and S3 uses that port; the console needs a port of its own");
         if (s3.Of(Domains).Intersect(s3.Of(WebsiteDomains)).FirstOrDefault() is { } both)
-            throw s3.Wrong(WebsiteDomains, $"\"{both}\" is also in domains; website hosting needs its own domain, like \"web.example.com\"");
+        {
+            throw s3.Wrong(
+                WebsiteDomains, $"\"{both}\" is also in domains; website hosting needs its own domain, like \"web.example.com\"");
+        }
+
         if (s3.Has(Cert) != s3.Has(CertKey))
             throw s3.Wrong(s3.Has(Cert) ? Cert : CertKey, "the S3 certificate needs both cert and key; add the other one");
         if (s3.Of(AnyBucketRegion) && s3.Of(StrictRegion))
-            throw s3.Wrong(AnyBucketRegion, "strict_region would reject requests to buckets in other regions; remove one of the two settings");
+        {
+            throw s3.Wrong(
+                AnyBucketRegion,
+                "strict_region would reject requests to buckets in other regions; remove one of the two settings");
+        }
     }
 }

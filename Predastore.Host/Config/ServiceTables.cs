@@ -16,7 +16,8 @@ internal static class ServiceTables
     }
 
     public static string VaultMountOf(Given given) => given.Text.Trim('/') is var mount && mount.Split('/').All(
-        part => part.Any(char.IsAsciiLetterOrDigit) && part.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.'))
+        part => part.Any(char.IsAsciiLetterOrDigit)
+            && part.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.'))
         ? mount
         : throw given.Wrong($"mount \"{mount}\" is not the path of a secrets engine; write it like \"transit\"");
 
@@ -33,7 +34,8 @@ internal static class ServiceTables
     }
 
     public static SettingType<string> Subject(string key) => SettingTypes.Text.Where(
-        text => text.Split('.').All(part => part.Length > 0 && part.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_')),
+        text => text.Split('.').All(
+            part => part.Length > 0 && part.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_')),
         _ => $"{key} must be words of letters, digits, '-' and '_', with dots between them");
 
     public static bool NatsUsesTls(SettingValues nats) => nats.Of(NatsBrokers)[0].Scheme == "tls";

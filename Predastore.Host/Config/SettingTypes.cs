@@ -39,7 +39,8 @@ internal static class SettingTypes
     {
         _ when HostAddress.IsWildcard(given.Text) || HostAddress.IsValid(given.Text) => given.Text,
         GivenInFile => throw given.Wrong($"bind \"{given.Text}\" is not an address; write an IP address, or \"0.0.0.0\" for all"),
-        _ => throw new StartupException($"{given.Source} {given.Text} is not an address; write an IP address, or 0.0.0.0 for all"),
+        _ => throw new StartupException(
+            $"{given.Source} {given.Text} is not an address; write an IP address, or 0.0.0.0 for all"),
     });
 
     public static readonly SettingType<Uri?> ServerUrl = new("URL", given => Urls.TryParse(given.Text, out Uri? url)
@@ -50,7 +51,8 @@ internal static class SettingTypes
     public static readonly SettingType<string[]> Origins = new("list", given
         => given is not GivenInFile && given.Text == "off" ? [] : Array.ConvertAll(given.Words, origin => IsOrigin(origin)
             ? origin
-            : throw given.Wrong($"\"{origin}\" is not an origin; write *, or the scheme and host of a page like https://*.example.com")));
+            : throw given.Wrong(
+                $"\"{origin}\" is not an origin; write *, or the scheme and host of a page like https://*.example.com")));
 
     public static readonly SettingType<IPNetwork[]> Proxies =
         List.Then((words, given) => Array.ConvertAll(words, word => ProxyRanges.Parse(word, given)));
@@ -69,7 +71,8 @@ internal static class SettingTypes
     public static readonly SettingType<LogLevel> Severity =
         new("level", given => Enum.Parse<LogLevel>(given.Text)) { Flag = FlagKind.LogLevel };
 
-    public static readonly SettingType<uint[]> Ids = List.Then((words, _) => Array.ConvertAll(words, Id)) with { Flag = FlagKind.Ids };
+    public static readonly SettingType<uint[]> Ids
+        = List.Then((words, _) => Array.ConvertAll(words, Id)) with { Flag = FlagKind.Ids };
 
     public static uint Id(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
 

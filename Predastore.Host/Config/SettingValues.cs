@@ -66,7 +66,8 @@ internal sealed class SettingValues
     public Exception Wrong(SettingRow row, string why) => _entries[row].Given.Wrong(why);
 
     /// <summary>An error that names the table which lacks a key.</summary>
-    public Exception Missing(SettingRow row, string hint) => _tables.Last(one => one.Group == row.Group).Section.Missing(row.Key!, hint);
+    public Exception Missing(SettingRow row, string hint)
+        => _tables.Last(one => one.Group == row.Group).Section.Missing(row.Key!, hint);
 
     /// <summary>Returns these values, once all that files have given is valid.</summary>
     /// <exception cref="ClusterFileException">A value is wrong, unknown or missing, or two contradict each other.</exception>
@@ -87,10 +88,11 @@ internal sealed class SettingValues
     public SettingValues Over(SettingValues lower)
     {
         SettingValues kept = lower.Without(group => Has(group) && !group.MergesByKey);
-        IEnumerable<Entry> own = _entries.Values.Select(entry => entry.Row == NodeSetting.Domains && entry.Given is not GivenInFile
+        return new(kept._entries.Values.Concat(_entries.Values.Select(WithLowerDomains)), kept._tables.Concat(_tables));
+
+        Entry WithLowerDomains(Entry entry) => entry.Row == NodeSetting.Domains && entry.Given is not GivenInFile
             ? Entry.Of(entry.Row, entry.Given, kept.Of(NodeSetting.Domains).Union(Of(NodeSetting.Domains)).ToArray())
-            : entry);
-        return new(kept._entries.Values.Concat(own), kept._tables.Concat(_tables));
+            : entry;
     }
 
     /// <summary>Replaces a value with one that an input has worked out.</summary>
@@ -103,19 +105,22 @@ internal sealed class SettingValues
     public SettingValues Without(Func<SettingGroup, bool> drops)
         => new(_entries.Values.Where(entry => !drops(entry.Row.Group)), _tables.Where(table => !drops(table.Group)));
 
-    public SettingValues WithoutRows(Func<SettingRow, bool> drops) => new(_entries.Values.Where(entry => !drops(entry.Row)), _tables);
+    public SettingValues WithoutRows(Func<SettingRow, bool> drops)
+        => new(_entries.Values.Where(entry => !drops(entry.Row)), _tables);
 
     /// <summary>The same with the paths of one node. All are absolute, and a log that is off has none.</summary>
     public SettingValues ForNode(uint node, string folder)
     {
-        return new(_entries.Values.Select(entry => Entry.Of(entry.Row, entry.Given, (entry.Row.Type.Path, entry.Value.Value) switch
+        return new(_entries.Values.Select(entry => Entry.Of(entry.Row, entry.Given, Resolve(entry))), _tables);
+
+        object? Resolve(Entry entry) => (entry.Row.Type.Path, entry.Value.Value) switch
         {
             (PathKind.File, string path) when !BackupTable.IsBucket(path) => Path.GetFullPath(path),
             (PathKind.NodeFile, string path) => OfNode(Path.GetFullPath(path)),
             (PathKind.Log, "off") => null,
             (PathKind.Log, string path and not AccessLog.StandardOutput) => Path.GetFullPath(OfNode(path), folder),
             (_, var value) => value,
-        })), _tables);
+        };
 
         string OfNode(string path) => path.Replace(NodeSetting.NodePlaceholder, $"{node}", StringComparison.Ordinal);
     }
@@ -126,7 +131,7 @@ internal sealed class SettingValues
         var tables = new SettingTables();
         foreach (SettingGroup group in _tables.Select(table => table.Group).Intersect(NodeSetting.Tables))
             tables.Add(group.Table!);
-        foreach (Entry entry in _entries.Values.Where(entry => NodeSetting.Tables.Contains(entry.Row.Group) && !entry.Row.IsAddress))
+        foreach (Entry entry in _entries.Values.Where(one => NodeSetting.Tables.Contains(one.Row.Group) && !one.Row.IsAddress))
             tables[entry.Row] = entry.Written;
         return tables;
     }

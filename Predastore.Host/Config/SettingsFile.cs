@@ -17,7 +17,8 @@ internal static class SettingsFile
         var values = SettingValues.InFile(root, NodeSetting.Tables);
         root.Done();
         return values.Rows.FirstOrDefault(row => row.IsAddress) is { } address
-            ? throw values.Wrong(address, $"'s3d server' does not read {address.Key} from the file; use --address and --console-address")
+            ? throw values.Wrong(
+                address, $"'s3d server' does not read {address.Key} from the file; use --address and --console-address")
             : values;
     }
 

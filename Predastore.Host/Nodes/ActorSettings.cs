@@ -69,11 +69,13 @@ internal static class ActorSettings
             FencedDisks = self.FencedDisks,
             NodeFolder = self.Folder,
             StorageFolders = plan.Disks.ToDictionary(disk => disk.Id, disk => disk.Folder),
-            IndexFolders = plan.Disks.Where(disk => disk.IndexFolder is not null).ToDictionary(disk => disk.Id, disk => disk.IndexFolder!),
+            IndexFolders = plan.Disks.Where(disk => disk.IndexFolder is not null)
+                .ToDictionary(disk => disk.Id, disk => disk.IndexFolder!),
             Region = map.Region,
             DataShards = map.Rs.Data,
             ParityShards = map.Rs.Parity,
-            RingMembers = [.. map.Storages.Select(disk => new RingMember(disk.Id, disk.Node, map.HostOf(disk.Node), disk.Zone, disk.Weight))],
+            RingMembers = [.. map.Storages.Select(
+                disk => new RingMember(disk.Id, disk.Node, map.HostOf(disk.Node), disk.Zone, disk.Weight))],
             FileDigest = all.FileDigest,
             FileKeys = all.FileKeys,
             Accounts = ClusterFileKeys.Accounts(self.Accounts),

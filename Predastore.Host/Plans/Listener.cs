@@ -21,7 +21,8 @@ internal sealed record Listener(string Name, HostPort Address, string PortOption
     public static IEnumerable<(Listener Earlier, Listener Later)> SharingPorts(IEnumerable<Listener?> listeners)
     {
         Listener[] all = [.. listeners.OfType<Listener>()];
-        return all.SelectMany((later, at) => all[..at].Where(earlier => (earlier.Port, earlier.IsUdp) == (later.Port, later.IsUdp))
+        return all.SelectMany((later, at) => all[..at]
+            .Where(earlier => (earlier.Port, earlier.IsUdp) == (later.Port, later.IsUdp))
             .Select(earlier => (earlier, later)));
     }
 
@@ -35,8 +36,11 @@ internal sealed record Listener(string Name, HostPort Address, string PortOption
         throw new StartupException($"{string.Join(" and ", names)} use port {same.Key}; give each its own port", code);
     }
 
-    /// <summary>True if this listener takes the host of another one too.</summary>
-    public bool Covers(Listener other) => Address.Host == other.Address.Host
+    /// <summary>Each pair that cannot both listen.</summary>
+    public static IEnumerable<(Listener Earlier, Listener Later)> Overlapping(IEnumerable<Listener?> listeners)
+        => SharingPorts(listeners).Where(pair => pair.Earlier.Covers(pair.Later) || pair.Later.Covers(pair.Earlier));
+
+    private bool Covers(Listener other) => Address.Host == other.Address.Host
         || (HostAddress.IsWildcard(Address.Host) && (Address.Host != "0.0.0.0" || !other.Address.Host.Contains(':')));
 }
 

@@ -27,10 +27,7 @@ internal sealed class NodePlan
         Listener? membership = self.Peers.MembershipPort is int port
             ? PeerListener("the membership port", ControlBind with { Port = port }, self.Peers.ControlOption)
             : null;
-        Listener.RequireNone(
-            Listener.SharingPorts(Listeners.Append(membership))
-                .Where(pair => pair.Earlier.Covers(pair.Later) || pair.Later.Covers(pair.Earlier)),
-            ExitCode.Startup);
+        Listener.RequireNone(Listener.Overlapping(Listeners.Append(membership)), ExitCode.Startup);
     }
 
     /// <summary>The nodes and disks at the start. <see cref="CurrentCluster"/> follows their changes.</summary>
@@ -108,12 +105,14 @@ internal sealed class NodePlan
     }
 
     /// <summary>The files of the logs in the settings of a node.</summary>
-    public static IEnumerable<string> LogsOf(SettingValues node) => NodeSetting.S3.Rows.Where(row => row.Type.Path == PathKind.Log)
+    public static IEnumerable<string> LogsOf(SettingValues node)
+        => NodeSetting.S3.Rows.Where(row => row.Type.Path == PathKind.Log)
         .Select(node.ValueOf).OfType<string>().Where(log => log != AccessLog.StandardOutput);
 
     public T Of<T>(SettingRow<T> row) => Settings.Of(row);
 
     private HostPort Bind(HostPort dialled) => dialled with { Host = HostAddress.BindFor(dialled.Host, Self.Peers.Bind) };
 
-    private Listener PeerListener(string name, HostPort address, string option) => new(name, address, option, Self.Peers.HostOption);
+    private Listener PeerListener(string name, HostPort address, string option)
+        => new(name, address, option, Self.Peers.HostOption);
 }

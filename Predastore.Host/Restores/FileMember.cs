@@ -20,10 +20,12 @@ internal sealed class FileMember(ClusterFile file, uint node, SettingValues flag
     public ClusterMap Complete()
     {
         ClusterMap all = Saved is { } state ? DefinitionMap.Of(state.Definition, file.Source, file) : file;
+        IEnumerable<StorageEntry> others = all.Storages.Where(disk => disk.Node != node)
+            .Select(disk => disk with { ControlPort = disk.ControlPort ?? all.ControlPort });
         return file with
         {
             Dbs = [.. file.Dbs.UnionBy(all.Dbs, db => db.Node)],
-            Storages = [.. file.Storages.UnionBy(all.Storages.Where(disk => disk.Node != node), disk => disk.Id)],
+            Storages = [.. file.Storages.UnionBy(others, disk => disk.Id)],
         };
     }
 

@@ -180,7 +180,7 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
 
         Member?.Save(state);
         if (Server is var (found, note) && !File.Exists(found.NoteFile))
-            (note with { Region = rows.Region() }).Write(found.NoteFile);
+            (found.StoredNote ?? note with { Region = rows.Region() }).Write(found.NoteFile);
     }
 
     public void Dispose() => Masters?.Dispose();

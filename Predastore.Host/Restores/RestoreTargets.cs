@@ -113,7 +113,8 @@ internal static class RestoreTargets
 
     private static ClusterMap MapOf(ClusterDefinition definition) => DefinitionMap.Of(definition, "The cluster");
 
-    private static string[] NamedKeys(SettingValues flags) => Array.ConvertAll(flags.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath);
+    private static string[] NamedKeys(SettingValues flags)
+        => Array.ConvertAll(flags.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath);
 
     // A printed command needs only those that no variable names.
     private static string[] KeysOnLine(SettingValues flags) => flags.SourceOf(NodeSetting.MasterKeyFiles)?.Repeats ?? [];

@@ -15,7 +15,8 @@ internal static class BuiltInStart
 {
     /// <summary>Null unless the command names only that directory.</summary>
     /// <exception cref="StartupException">A flag does not apply to that cluster, or a port is in use.</exception>
-    public static Task<Membership[]>? TryPlan(ServerSettings settings, ClusterFlags flags, StartAttempt attempt, CommandContext context)
+    public static Task<Membership[]>? TryPlan(
+        ServerSettings settings, ClusterFlags flags, StartAttempt attempt, CommandContext context)
         => settings.Folders is [var folder] && !flags.NamesCluster && LocalCluster.IsIn(folder)
             ? PlanAsync(settings, new HostSettings(settings, flags, attempt.Ports), attempt, context)
             : null;
@@ -31,18 +32,18 @@ internal static class BuiltInStart
             throw new StartupException($"{folder} has the built-in cluster; import into a new directory", ExitCode.Usage);
         var local = LocalCluster.Prepare(folder, context.Time);
         ClusterFile file = ClusterFile.Load(local.ConfigFile);
-        IReadOnlyList<AuthEntry> accounts = settings.Root is not { } root ? file.Auths :
-        [
-            .. file.Auths.Where(auth => auth.AccessKeyId != root.Id),
-            file.Auths.First(auth => auth.IsAdmin) with { AccessKeyId = root.Id, SecretAccessKey = root.Secret },
-        ];
+        AuthEntry admin = file.Auths.First(auth => auth.IsAdmin);
+        if (settings.Root is { } root)
+            admin = admin with { AccessKeyId = root.Id, SecretAccessKey = root.Secret };
+        AuthEntry[] accounts = [.. file.Auths.Where(auth => auth.AccessKeyId != admin.AccessKeyId), admin];
         Membership[] nodes = FileStart.Plan(file, local.With(settings.Values), attempt, context, Adjust);
         await host.ConfirmAsync(nodes[0].Run.Plan, attempt.Cancel);
         return nodes;
 
         NodePlan Adjust(NodePlan plan, int at)
         {
-            (LocalNode self, SettingValues values) = (plan.Self with { Accounts = accounts }, settings.WithDefaults(plan.Settings));
+            LocalNode self = plan.Self with { Accounts = accounts };
+            SettingValues values = settings.WithDefaults(plan.Settings);
             if (at > 0)
                 return new NodePlan(plan.Cluster, self, values);
             ClientPorts ports = settings.PortsOf(values, plan.Cluster.HostOf(plan.Node));

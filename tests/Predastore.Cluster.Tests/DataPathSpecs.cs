@@ -6,11 +6,11 @@ using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
 
-/// <summary>The keys of the cluster file that change how objects are stored and fetched reach the nodes.</summary>
+/// <summary>The shared settings that change how objects are stored and fetched reach the nodes.</summary>
 public sealed class DataPathSpecs(ITestOutputHelper output)
-    : ClusterSpecs(output, ClusterShape.ThreeOfFile with { PlainReadsPort = PlainPort, S3Settings = "copies_up_to_kib = 16" })
+    : ClusterSpecs(output, ClusterShape.Three with { PlainReadsPort = PlainPort, S3Settings = "copies_up_to_kib = 16" })
 {
-    private const int PlainPort = 6661;
+    private const int PlainPort = 6669;
     private const string Bucket = "data-path";
 
     [Fact]

@@ -102,7 +102,8 @@ internal sealed class FileInput : MemberInput
     // Nodes with a file keep their membership ports closed until the operator asks for joins.
     public override bool UsesDataPortFor(ClusterMember other) => other.Location.IsFromFile;
 
-    public override IEnumerable<string> Warnings(LocalMember member) => member.IsProvisional ? [] : _proposal.Warnings(member.View);
+    public override IEnumerable<string> Warnings(LocalMember member)
+        => member.IsProvisional ? [] : _proposal.Warnings(member.View);
 
     /// <summary>Takes an edited file that lists this node.</summary>
     public void Take(ClusterFile edited) => (_proposal, _file) = (_proposal.After(FileMembers.Of(edited)), edited);

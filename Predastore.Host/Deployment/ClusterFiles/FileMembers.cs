@@ -68,7 +68,8 @@ internal static class FileMembers
         HashSet<int?> used =
         [
             .. controls, .. file.Nodes.Select(node => file.DataOf(node).Port),
-            file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.PlainPort), file.Of(NodeSetting.ConsolePort), file.Of(NodeSetting.PlainReadsPort),
+            file.Of(NodeSetting.HttpsPort), file.Of(NodeSetting.PlainPort), file.Of(NodeSetting.ConsolePort),
+            file.Of(NodeSetting.PlainReadsPort),
             file.Settings.Has(NodeSetting.Metrics) ? file.Of(NodeSetting.MetricsPort) : null,
         ];
         return controls.ToDictionary(control => control, port =>

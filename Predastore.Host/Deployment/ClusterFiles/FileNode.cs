@@ -28,20 +28,23 @@ internal static class FileNode
             S3Port(settings.Of(NodeSetting.HttpsPort), "S3", "--port or [s3] port"),
             S3Port(settings.Of(NodeSetting.PlainPort), "plain-HTTP S3", NodeSetting.PlainPort.Name),
             S3Port(settings.Of(NodeSetting.ConsolePort), "the console", NodeSetting.ConsolePort.Name),
-            Listener.At(MetricsAddress.Find(settings, map.HostOf(node)), "metrics", "--metrics or [metrics] port", "[metrics] bind"),
+            Listener.At(
+                MetricsAddress.Find(settings, map.HostOf(node)), "metrics", "--metrics or [metrics] port", "[metrics] bind"),
             CertificateFiles.Of(settings));
         var peers = new PeerBinding(
             file.Of(FileSetting.PeerBind), map.DbOf(node) is null ? FileSetting.ControlPort.Name : $"port of [[db]] id {node}",
-            map.StoragesOf(node) is [var disk, ..] ? $"port of [[storage]] id {disk.Id}" : $"data_port of [[db]] id {node}", "host");
+            map.StoragesOf(node) is [var disk, ..] ? $"port of [[storage]] id {disk.Id}" : $"data_port of [[db]] id {node}",
+            "host");
         string[] arguments =
         [
             "--config", Path.GetFullPath(file.Source), "--node", $"{node}", "--base-path", Path.GetDirectoryName(folder)!,
             "--tls-ca", tls.CaFile, "--tls-cert", tls.CertFile, "--tls-key", tls.KeyFile,
         ];
+        string owner = file.Auths.First(one => one.IsAdmin).AccountId;
         var self = new LocalNode(node, folder, Facts, ports, peers)
         {
             Accounts = file.Auths,
-            Buckets = [.. file.Buckets, .. NamedBucket.EntriesOf(settings, file.Region, file.Auths.First(one => one.IsAdmin).AccountId)],
+            Buckets = [.. file.Buckets, .. NamedBucket.EntriesOf(settings, file.Region, owner)],
             MasterKeyFiles = keys,
             RecoverArguments = DirectoryArguments.Of(arguments, null, keys),
             MirrorsReplica = file.DbOf(node)?.CopiesOnDisks ?? true,

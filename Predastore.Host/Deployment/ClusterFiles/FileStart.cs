@@ -61,7 +61,8 @@ internal static class FileStart
         Membership[] nodes = [.. members.Select((member, at) =>
         {
             (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
-            NodePlan plan = FileNode.PlanOf(file, member.Input.MapOf(member), member.Node, given.Over(own.Over(shared).Checked()));
+            NodePlan plan = FileNode.PlanOf(
+                file, member.Input.MapOf(member), member.Node, given.Over(own.Over(shared).Checked()));
             var run = new MemberRun(
                 adjust?.Invoke(plan, at) ?? plan, ((FileInput)member.Input).Proposal.Own.Location, root, OwnsRoot: true, shared,
                 rejected, attempt.Restart)
@@ -86,7 +87,8 @@ internal static class FileStart
             ? found with { Definition = input.Announce(found.Definition) }
             : null;
         MemberState state = saved ?? new MemberState(node, FileMembers.DefinitionOf(file, Guid.NewGuid().ToString("N")));
-        return new(input, state, input.SecretsOf(state.Definition), written.Self.MasterKeyFiles) { IsProvisional = saved is null };
+        return new(input, state, input.SecretsOf(state.Definition), written.Self.MasterKeyFiles)
+        { IsProvisional = saved is null };
     }
 
     private static IReadOnlyList<uint> NodesToRun(ClusterFile file, SettingValues given)
@@ -94,12 +96,20 @@ internal static class FileStart
         const string Together = "without --node all nodes run in this process";
         IReadOnlyList<uint> nodes = given.Of(FileSetting.Node) is uint only ? [only] : file.Nodes;
         if (!file.Nodes.Contains(nodes[0]))
-            throw new StartupException($"{file.Source} does not list node {nodes[0]}; --node must be one of {string.Join(", ", file.Nodes)}");
+        {
+            throw new StartupException(
+                $"{file.Source} does not list node {nodes[0]}; --node must be one of {string.Join(", ", file.Nodes)}");
+        }
+
         file.RequireNewDisks(nodes, given);
         if (given.Has(FileSetting.Node))
             return nodes;
         if (given.Has(NodeSetting.Bind) && nodes.Count > 1)
-            throw new StartupException($"--host applies to one node, but {file.Source} has {nodes.Count}; add --node N or remove --host");
+        {
+            throw new StartupException(
+                $"--host applies to one node, but {file.Source} has {nodes.Count}; add --node N or remove --host");
+        }
+
         if (nodes.FirstOrDefault(node => !HostAddress.IsLoopback(file.HostOf(node))) is not 0 and var remote)
         {
             throw new StartupException($"{Together}, which works only on loopback, but {file.Source} has node {remote} on "

@@ -62,6 +62,7 @@ internal sealed class JoinOffer(Membership membership, FileInput input, MemberNo
             return known;
         return (input.ReadCa() ?? known.ImportedCa) is { Length: > 0 } ca
             ? known with { ImportedCa = ca, Import = known.Import with { Joins = Terms } }
-            : throw new StartupException($"{input.Written.Self.Tls!.CaFile} is too large to share; keep only the cluster's CA in it");
+            : throw new StartupException(
+                $"{input.Written.Self.Tls!.CaFile} is too large to share; keep only the cluster's CA in it");
     }
 }

@@ -23,7 +23,8 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     public static readonly SharedSettings None = new("", "settings.toml", "");
 
     /// <summary>The first settings of a cluster.</summary>
-    public static SharedSettings Of(SettingTables tables, string source) => new(tables.ToToml().TrimStart(), source, NewRevision());
+    public static SharedSettings Of(SettingTables tables, string source)
+        => new(tables.ToToml().TrimStart(), source, NewRevision());
 
     /// <summary>The file of <c>--config</c>, or no settings.</summary>
     public static SharedSettings OfFile(string? path)
@@ -99,6 +100,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
     // Without a retention the times of backups are harmless. With one, frequent backups would push out the old ones.
     private static string? GuardedChange(SettingValues before, SettingValues next) => NodeSetting.All
         .Except(BackupTable.Of(next) is { Keep: (0, 0, 0, 0) } ? [NodeSetting.BackupEvery, NodeSetting.BackupAt] : [])
-        .FirstOrDefault(row => row.Guard is not null && SettingRow.Show(before.ValueOf(row)) != SettingRow.Show(next.ValueOf(row)))
+        .FirstOrDefault(
+            row => row.Guard is not null && SettingRow.Show(before.ValueOf(row)) != SettingRow.Show(next.ValueOf(row)))
         ?.Guard;
 }

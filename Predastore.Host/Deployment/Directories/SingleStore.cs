@@ -15,6 +15,9 @@ internal sealed record SingleStore(
     /// <inheritdoc cref="MemberLocation.Layouts"/>
     public IReadOnlyDictionary<uint, DiskLayout>? Layouts { get; private init; }
 
+    /// <summary>The note as the directories have it. A new directory needs the same, or the start takes it for foreign.</summary>
+    public StoreNote? StoredNote { get; private init; }
+
     public string NoteFile => Path.Combine(Home, StoreNote.FileName);
 
     public string Db => StorePaths.DbOf(Path.GetDirectoryName(Home)!, 1);
@@ -54,7 +57,7 @@ internal sealed record SingleStore(
             found is { Note: null, State: null } ? null
                 : new(disks.Directories.Count, definition.Data, definition.Parity, definition.Region),
             found.LacksMetadata)
-        { Layouts = state.Self.Location.Layouts };
+        { Layouts = state.Self.Location.Layouts, StoredNote = found.Note };
 
         bool IsUsed(FoundDirectory directory) => disks.InUse.Contains(directory.Path);
     }

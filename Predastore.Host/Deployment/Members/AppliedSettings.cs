@@ -13,7 +13,8 @@ internal sealed record AppliedSettings(string Revision, BackupTable? Backup, boo
     public static AppliedSettings Of(MemberRun run, ClusterDefinition definition)
     {
         SharedSettings newest = definition.Settings;
-        bool isInUse = newest.Revision == run.Settings.Revision, isUntried = !isInUse && newest.Revision != run.Rejected?.Revision;
+        bool isInUse = newest.Revision == run.Settings.Revision;
+        bool isUntried = !isInUse && newest.Revision != run.Rejected?.Revision;
         var applied = new AppliedSettings(newest.Revision, BackupTable.Of(run.Plan.Settings), isUntried, null);
         try
         {

@@ -63,7 +63,8 @@ internal abstract class MemberInput
     public virtual ClusterSecrets? SecretsOf(ClusterDefinition adopted) => null;
 
     /// <summary>The first definition to store.</summary>
-    public virtual Task<ClusterDefinition> ImportAsync(ClusterDefinition provisional, IObjectStore store, CancellationToken cancel)
+    public virtual Task<ClusterDefinition> ImportAsync(
+        ClusterDefinition provisional, IObjectStore store, CancellationToken cancel)
         => Task.FromResult(provisional);
 
     /// <summary>False if the entry with this node's number is that of another host.</summary>
@@ -76,7 +77,8 @@ internal abstract class MemberInput
     public virtual bool Hear(uint node, bool isHeard) => false;
 
     /// <summary>The address that this host has got since its start; null if it has the same.</summary>
-    public virtual Task<string?> FindNewAddressAsync(LocalMember member, CancellationToken cancel) => Task.FromResult<string?>(null);
+    public virtual Task<string?> FindNewAddressAsync(LocalMember member, CancellationToken cancel)
+        => Task.FromResult<string?>(null);
 
     /// <summary>What a restart would apply of the input; null for nothing.</summary>
     public virtual string? RestartReason(LocalMember member, MemberRun run) => null;

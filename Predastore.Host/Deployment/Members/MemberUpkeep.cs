@@ -11,8 +11,8 @@ namespace Predastore.Host.Deployment.Members;
 
 /// <summary>The jobs that keep a member in touch with the others, and restart it when that is needed.</summary>
 internal sealed class MemberUpkeep(
-    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, PeerContacts contacts, Func<string, Task> restartAsync,
-    TimeProvider time)
+    LocalMember member, MemberRun run, MemberNode node, MemberGossip gossip, PeerContacts contacts,
+    Func<string, Task> restartAsync, TimeProvider time)
 {
     private static readonly TimeSpan RootPause = TimeSpan.FromSeconds(30);
 

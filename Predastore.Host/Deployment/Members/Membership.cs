@@ -13,7 +13,8 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Deployment.Members;
 
 /// <summary>Connects one run of a node with its definition, its membership port and the jobs of a member.</summary>
-internal sealed partial class Membership(LocalMember member, MemberRun run, PeerContacts contacts, TimeProvider time) : IMembership
+internal sealed partial class Membership(LocalMember member, MemberRun run, PeerContacts contacts, TimeProvider time)
+    : IMembership
 {
     private volatile MemberNode? _node;
 
@@ -70,7 +71,8 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Peer
         member.Publish();
         var upkeep = new MemberUpkeep(member, run, node, Port.Gossip, contacts, RestartAsync, time);
         node.Node.Reports.AddWarnings(upkeep.Warnings);
-        List<Job> jobs = [new DefinitionSync(member, run, node.Node, time).Job, .. member.Input.Attach(this, node), .. upkeep.Jobs()];
+        List<Job> jobs
+            = [new DefinitionSync(member, run, node.Node, time).Job, .. member.Input.Attach(this, node), .. upkeep.Jobs()];
         if (run.Plan.OpensPeerPorts)
             jobs.Add(new RecoveryWatch(member, node.Node, Port.Gossip, RestartAsync).Job);
 

@@ -78,7 +78,8 @@ internal sealed class Application(
     private async Task EnrollAsync(HostDirectories found, StartAttempt attempt)
     {
         // Settings that cannot work must not become those of a cluster, and must not cost a token.
-        (ClientPorts clients, SharedSettings shared) = await own.CheckAsync(SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
+        (ClientPorts clients, SharedSettings shared) = await own.CheckAsync(
+            SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
         PeerPorts? ports = flags.Ports.Apply(null, settings);
         var address = new OwnAddress(flags, settings.Address.Host);
         string host = await address.FindNamedAsync(attempt.Cancel)

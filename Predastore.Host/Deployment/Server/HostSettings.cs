@@ -6,6 +6,7 @@ using Predastore.Host.Deployment.Members;
 using Predastore.Host.Files;
 using Predastore.Host.Plans;
 using Predastore.Http.Server;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -32,7 +33,8 @@ internal sealed class HostSettings(ServerSettings settings, ClusterFlags flags, 
         if (definition.Import?.Joins is { } terms)
         {
             return settings.AreSettingsLocal
-                ? throw new StartupException("this host gets its settings from cluster files; remove --local-config", ExitCode.Usage)
+                ? throw new StartupException(
+                    "this host gets its settings from cluster files; remove --local-config", ExitCode.Usage)
                 : terms.SettingsIn(definition, shared);
         }
 
@@ -71,23 +73,31 @@ internal sealed class HostSettings(ServerSettings settings, ClusterFlags flags, 
         NodePlan.RequireDistinctLogs([ofNode]);
         ClientPorts ports = settings.PortsOf(ofNode, PreviewHost);
         RequireFit(ofNode, ports, folder);
+        if (flags.NamesCluster)
+            RequireTransport(values, ports);
         return (values, ports);
     }
 
     /// <summary>Checks this host's settings before anything is written, and returns them as a cluster would share them.</summary>
     /// <param name="below">The settings that a single server has stored.</param>
-    /// <param name="level">The feature level that the cluster is sure to have. Newer tables of the file are not shared.</param>
+    /// <param name="level">The feature level that the cluster is sure to have.</param>
     /// <param name="cancel">Ends the checks.</param>
     /// <exception cref="StartupException">A node could not start with them.</exception>
-    public async Task<(ClientPorts Ports, SharedSettings Shared)> CheckAsync(SharedSettings below, uint level, CancellationToken cancel)
+    public async Task<(ClientPorts Ports, SharedSettings Shared)> CheckAsync(
+        SharedSettings below, uint level, CancellationToken cancel)
     {
-        SettingValues stored = below.Values();
-        (SettingValues values, ClientPorts ports) = Preview(stored);
+        if (!settings.AreSettingsLocal && File.Values.Rows.FirstOrDefault(row => row.Group.Level > level) is { } newer)
+        {
+            throw File.Values.Wrong(newer, $"a single server cannot bring [{newer.Group.Table}] into a cluster; remove it for "
+                + "this start, and then add it with 's3d admin settings set'");
+        }
+
+        (SettingValues values, ClientPorts ports) = Preview(below.Values());
         await Preflight.CheckListenersAsync(ports.All, ports.Certificate, reserved, cancel);
         string generated = StoreKeys.MasterFileOf(settings.AllDirectories[0]);
         if (settings.MasterKeyFiles.Where(one => one != generated && Path.Exists(one)).ToArray() is [_, ..] named)
             NodeFiles.CheckMasterKeys(named);
-        SettingTables tables = TablesOf(values.Without(table => table.Level > level && !stored.Has(table)), ports);
+        SettingTables tables = TablesOf(values.Without(table => table.Level > level && !table.Rows.Any(values.Has)), ports);
         if (ports.Metrics?.Address.Host is { } metrics && HostAddress.IsWildcard(metrics))
             tables[NodeSetting.MetricsBind] = metrics;
         return (ports, settings.AreSettingsLocal ? below : SharedSettings.Of(tables, File.File));
@@ -138,10 +148,25 @@ internal sealed class HostSettings(ServerSettings settings, ClusterFlags flags, 
             : values;
     }
 
+    // A new cluster has no earlier settings to fall back to, so it must not store any with which its nodes cannot start.
+    private void RequireTransport(SettingValues values, ClientPorts ports)
+    {
+        if (values.Of(NodeSetting.TransportKind) == TransportChoice.Quic && !QuicSupport.IsSupported)
+            throw values.Wrong(NodeSetting.TransportKind, QuicSupport.MissingLibrary);
+        string host = flags.Advertise is { } own && HostAddress.IsLoopback(own) ? own : ServerWords.Everywhere;
+        HostPort? reads = values.Of(NodeSetting.PlainReadsPort) is int port ? new(host, port) : null;
+        IEnumerable<Listener?> peers = PortFlags.ListenersOf(flags.Ports.Apply(null, settings) ?? PeerPorts.Default, host)
+            .Append(Listener.At(reads, "plain reads", NodeSetting.PlainReadsPort.Name));
+        Listener.RequireNone(Listener.Overlapping(peers.Concat(ports.All)), ExitCode.Startup);
+    }
+
     private void RequireFit(SettingValues ofNode, ClientPorts ports, string nodeFolder)
     {
         if (flags.List is { IsHttps: true } && ports.Certificate is null)
-            throw new StartupException("the URLs begin with https, but S3 has no certificate; add --certs-dir DIR, or write http", ExitCode.Usage);
+        {
+            throw new StartupException(
+                "the URLs begin with https, but S3 has no certificate; add --certs-dir DIR, or write http", ExitCode.Usage);
+        }
 
         // A log with a relative path lies in the node directory, which a new store does not have yet.
         foreach (string? folder in NodePlan.LogsOf(ofNode).Select(Path.GetDirectoryName))

@@ -58,7 +58,8 @@ internal static class MinioImportStart
             var survey = VolumeSurvey.Take(volume, stop);
             survey.RequireImportable();
             long bytes = ImportSpace.BytesPerDisk(note, survey.Bytes, survey.SmallBytes, survey.Versions);
-            ImportSpace.Require(settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.Values.Of(NodeSetting.DiskReserve)).Measure);
+            ImportSpace.Require(
+                settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.Values.Of(NodeSetting.DiskReserve)).Measure);
             return passed = survey;
         }
     }

@@ -21,17 +21,19 @@ internal sealed record PortFlags(int? Peer = null, int? Data = null)
             return before;
         before ??= PeerPorts.Default;
         var ports = new PeerPorts(Peer ?? before.Control, Peer + 1 ?? before.Membership, Data ?? before.Data);
-        Listener?[] listeners =
-        [
-            Own("--peer-port", ports.Control), Own("the membership port (--peer-port plus 1)", ports.Membership),
-            Own("--data-port", ports.Data), settings.S3, settings.Console,
-            settings.Plain is { } plain ? plain with { Name = plain.PortOption } : null,
-        ];
-        Listener.RequireNone(Listener.SharingPorts(listeners), ExitCode.Usage);
+        Listener? plain = settings.Plain is { } port ? port with { Name = port.PortOption } : null;
+        Listener.RequireNone(
+            Listener.SharingPorts([.. ListenersOf(ports, ServerWords.Everywhere), settings.S3, settings.Console, plain]),
+            ExitCode.Usage);
         return ports.UnlessDefault();
-
-        static Listener? Own(string name, int port) => Listener.At(new(ServerWords.Everywhere, port), name, name);
     }
+
+    /// <summary>The listeners for other hosts, before there is a plan that has them.</summary>
+    public static IEnumerable<Listener> ListenersOf(PeerPorts ports, string host) => new (string Name, int Port)[]
+    {
+        ("--peer-port", ports.Control), ("the membership port (--peer-port plus 1)", ports.Membership),
+        ("--data-port", ports.Data),
+    }.Select(one => new Listener(one.Name, new(host, one.Port), one.Name, one.Name));
 
     public static int? Parse(Given given, int max)
     {

@@ -44,7 +44,8 @@ internal static class ServerCheck
     }
 
     // Only the member file has the shared settings. Among the directories of a host list, it is in those of this host.
-    private static void List(ServerSettings settings, ClusterFlags flags, HostSettings host, SettingValues values, TextWriter output)
+    private static void List(
+        ServerSettings settings, ClusterFlags flags, HostSettings host, SettingValues values, TextWriter output)
     {
         IEnumerable<IReadOnlyList<string>> candidates = flags.List?.Directories.Select(ServerWords.Folders) ?? [settings.Folders];
         ClusterDefinition? definition = candidates.DistinctBy(directories => string.Join('\n', directories))
@@ -55,8 +56,11 @@ internal static class ServerCheck
         foreach (SettingRow row in ServerSetting.All)
         {
             Given? given = values.SourceOf(row);
-            string? text = given is null ? row.DefaultText : row.Key is null ? given.Text : SettingRow.Show(values.ValueOf(row));
-            if (text is not null && (given is not null || row.Group is { Table: null } or { MergesByKey: true } || values.Has(row.Group)))
+            string? text = row.Key is not null && values.ValueOf(row) is { } value
+                ? SettingRow.Show(value)
+                : given?.Text ?? row.DefaultText;
+            if (text is not null
+                && (given is not null || row.Group is { Table: null } or { MergesByKey: true } || values.Has(row.Group)))
                 output.WriteLine($"{row.Name} = {SettingEntry.Hide(text, row.IsSecret)}  ({SourceOf(row, given)})");
         }
 

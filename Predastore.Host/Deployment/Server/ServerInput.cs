@@ -53,7 +53,8 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
         var peers = definition.IsAlone
             ? new PeerBinding(null, "", "", "")
             : new PeerBinding(address.BindFor(location.Host), "--peer-port", "--data-port", "--advertise", location.Contact.Port);
-        return new(member.Node, StorePaths.NodeOf(storage.Home, member.Node), definition.IsAlone ? OfSingleServer : OfMember, ports, peers)
+        InputFacts facts = definition.IsAlone ? OfSingleServer : OfMember;
+        return new(member.Node, StorePaths.NodeOf(storage.Home, member.Node), facts, ports, peers)
         {
             Accounts = accounts,
             Buckets = [.. NamedBucket.EntriesOf(values, definition.Region, accounts[0].AccountId)],
@@ -70,7 +71,8 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
             .Select(name => new BucketEntry(name, definition.Region, StoreNote.Account, Public: false, 1));
     }
 
-    public override ClusterMap MapOf(LocalMember member) => DefinitionMap.Of(member.Definition, StorePaths.ClusterFileOf(storage.Home));
+    public override ClusterMap MapOf(LocalMember member)
+        => DefinitionMap.Of(member.Definition, StorePaths.ClusterFileOf(storage.Home));
 
     public override void Save(LocalMember member, MemberState state)
         => _directories.Update(state, GeneratedClusterFile.TextOf(state, member.Authority));

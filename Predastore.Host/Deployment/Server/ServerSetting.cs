@@ -63,7 +63,8 @@ internal static class ServerSetting
         };
 
     public static readonly SettingRow<string?> Region = new(Group, Optional(Text.Where(
-        text => ResourceName.IsValidRegion(text), text => $"\"{text}\" is not a region; use letters, digits, hyphens and underscores")))
+        text => ResourceName.IsValidRegion(text),
+        text => $"\"{text}\" is not a region; use letters, digits, hyphens and underscores")))
     {
         Variables = ["S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION"],
         DefaultText = StoreNote.DefaultRegion,
@@ -74,11 +75,14 @@ internal static class ServerSetting
     {
         Flag = $"{MinioImportStart.Flag} DIR",
         Variables = [MinioImportStart.Variable],
-        Help = "Import the data directory of a stopped single-drive MinIO, and serve meanwhile. It may be the server's own directory.",
+        Help = "Import the data directory of a stopped single-drive MinIO, and serve meanwhile. It may be the server's own.",
     };
 
     public static readonly SettingRow<bool> AllowsOtherFiles = new(Group, Switch)
-    { Flag = "--compat", Help = "Accept a directory that contains other files, as MinIO does. They are neither served nor changed." };
+    {
+        Flag = "--compat",
+        Help = "Accept a directory that contains other files, as MinIO does. They are neither served nor changed.",
+    };
 
     public static readonly SettingRow<string?>
         MetadataDirectory = new(Group, new("directory", DiskFlags.DirectoryOf))
@@ -123,8 +127,7 @@ internal static class ServerSetting
         {
             Flag = "--token TOKEN",
             IsSecret = true,
-            DefaultText = ClusterFlags.TokenVariable,
-            Help = "A token of 's3d token'. Only the first start uses it.",
+            Help = $"A token of 's3d token'. Only the first start uses it. Default: ${ClusterFlags.TokenVariable}.",
         },
         Advertise = new(Group, new("host", given => HostsAndDisks.ReadHost(given.Text, given.Source)))
         {

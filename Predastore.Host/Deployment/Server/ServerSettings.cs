@@ -11,7 +11,8 @@ namespace Predastore.Host.Deployment.Server;
 /// <param name="CertificateSearch">The certificate that they name. The settings file may name one too.</param>
 /// <param name="Root">Null if the store makes its own.</param>
 /// <param name="Ldap">Null leaves the stored LDAP configuration as it is.</param>
-internal sealed record ServerSettings(SettingValues Values, ServerCertificate CertificateSearch, RootKey? Root, LdapEnvironment? Ldap)
+internal sealed record ServerSettings(
+    SettingValues Values, ServerCertificate CertificateSearch, RootKey? Root, LdapEnvironment? Ldap)
 {
     public const string OwnDefault = "the default of 's3d server'";
 
@@ -74,7 +75,8 @@ internal sealed record ServerSettings(SettingValues Values, ServerCertificate Ce
         { ServerSetting.Address, ServerSetting.ConsoleAddress, ServerSetting.CertsDirectory }
             .ToDictionary(row => row, row => opts.Take(row.FlagNames));
         SettingValues values = Complete(
-            SettingValues.Read(ServerSetting.All, row => flagOf(row) ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
+            SettingValues.Read(
+                ServerSetting.All, row => flagOf(row) ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
             variables);
         if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
             throw new StartupException("give either --config or --local-config", ExitCode.Usage);
@@ -90,7 +92,8 @@ internal sealed record ServerSettings(SettingValues Values, ServerCertificate Ce
             Folders = isCluster || (words is [] && values.Has(ServerSetting.MetadataDirectory)) ? [] : ServerWords.Folders(words),
             Urls = isCluster ? words : [],
             Console = Listener.At(ConsoleOf(values), "the console", "--console-address"),
-            MasterKeyFiles = values.SourceOf(NodeSetting.MasterKeyFiles) is { IsFlag: false, Text: KeyOfImage } && !File.Exists(KeyOfImage)
+            MasterKeyFiles = values.SourceOf(NodeSetting.MasterKeyFiles) is { IsFlag: false, Text: KeyOfImage }
+                && !File.Exists(KeyOfImage)
                 ? []
                 : Array.ConvertAll(values.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath),
             Warnings = [],
@@ -99,14 +102,16 @@ internal sealed record ServerSettings(SettingValues Values, ServerCertificate Ce
         if (settings.Root is { IsWellKnown: true } root)
         {
             warnings.Insert(
-                0, $"the password of {root.Id} is well known, so anyone who can reach port {settings.S3.Port} can manage this store");
+                0,
+                $"the password of {root.Id} is well known, so anyone who can reach port {settings.S3.Port} can manage this store");
         }
 
         return settings with
         {
             Warnings =
             [
-                .. warnings.Append(settings.CertificateSearch.Warning).OfType<string>(), .. settings.CertificateSearch.Extras.Warnings,
+                .. warnings.Append(settings.CertificateSearch.Warning).OfType<string>(),
+                .. settings.CertificateSearch.Extras.Warnings,
                 .. settings.Root?.Warnings(context.Environment) ?? [], .. opts.Unused(commandLine), .. variables.Unused(),
             ],
         };
@@ -141,7 +146,8 @@ internal sealed record ServerSettings(SettingValues Values, ServerCertificate Ce
     // The server logs only warnings, so that a new user finds the guide.
     private static SettingValues Complete(SettingValues values, ServerVariables variables)
     {
-        if (values.SourceOf(NodeSetting.Domains) is { Source: "MINIO_DOMAIN" } given && variables.Find("KUBERNETES_SERVICE_HOST") is not null)
+        if (values.SourceOf(NodeSetting.Domains) is { Source: "MINIO_DOMAIN" } given
+            && variables.Find("KUBERNETES_SERVICE_HOST") is not null)
         {
             string[] domains = values.Of(NodeSetting.Domains);
             IEnumerable<string> services = domains.Where(one => one.Split('.') is [_, "svc", ..]).Select(one => $"minio.{one}");

@@ -69,7 +69,8 @@ internal sealed class ServerStart(
             await host.CheckAsync(SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
         if (state.Definition.IsAlone && !isAlone)
             state = await application.OpenPortsAsync(state, attempt.Cancel);
-        VolumeImportOptions? import = MinioImportStart.Prepare(settings, state.Definition, found.IsNew, context.Out, attempt.Cancel);
+        VolumeImportOptions? import = MinioImportStart.Prepare(
+            settings, state.Definition, found.IsNew, context.Out, attempt.Cancel);
 
         // 3. Put the metadata and the keys in place.
         if (storage.NeedsMove)
@@ -92,7 +93,8 @@ internal sealed class ServerStart(
             ?? throw new StartupException($"the root credentials are missing; set {RootKey.User} and {RootKey.Password}");
         (SharedSettings shared, RejectedSettings? rejected) = attempt.SettingsOf(member);
         ClusterMap map = input.MapOf(member);
-        SettingValues values = host.Resolve(member.Definition, shared).ForNode(member.Node, StorePaths.NodeOf(storage.Home, member.Node));
+        SettingValues values = host.Resolve(member.Definition, shared)
+            .ForNode(member.Node, StorePaths.NodeOf(storage.Home, member.Node));
         DirectorySetup setup = storage.SetupOf(member, deferred);
         LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root);
         self = self with { MinioImport = import, Ldap = settings.Ldap };

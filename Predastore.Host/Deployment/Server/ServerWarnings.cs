@@ -39,7 +39,8 @@ internal static class ServerWarnings
             yield break;
         if (plan.Self.Ports.Certificate is null)
             yield return "this host serves plain HTTP, unlike the nodes with a cluster file; add --certs-dir DIR";
-        if (ownRoot is not null && plan.Self.Accounts.All(one => (one.AccessKeyId, one.SecretAccessKey) != (ownRoot.Id, ownRoot.Secret)))
+        if (ownRoot is not null
+            && plan.Self.Accounts.All(one => (one.AccessKeyId, one.SecretAccessKey) != (ownRoot.Id, ownRoot.Secret)))
             yield return $"this host accepts the access keys of the cluster files, and not that of {ownRoot.Source}; unset it";
     }
 }

@@ -21,5 +21,6 @@ internal sealed class AccessFeature(NodeContext context) : NodeFeature
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
     ];
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is { } rows ? [RowCounts.OfUsage(rows)] : [];
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+        => context.Node.LeaderRows is { } rows ? [RowCounts.OfUsage(rows)] : [];
 }

@@ -36,7 +36,8 @@ internal sealed class BackupFeature : NodeFeature
     {
         (_node, _meter, _started) = (context.Node, context.Meters.Create("Backups"), _time.GetUtcNow());
         _table = () => context.Membership.Backup;
-        _create = table => new ScheduledBackup(context.Plan, table, _node, context.Loggers.CreateLogger<ScheduledBackup>(), _time);
+        _create = table => new ScheduledBackup(
+            context.Plan, table, _node, context.Loggers.CreateLogger<ScheduledBackup>(), _time);
         _meter.CreateObservableGauge(
             "predastore.backup.age", () => _table() is null ? [new(0)] : Age(_time.GetUtcNow()), "s",
             "Age of the last complete scheduled backup.");
@@ -72,10 +73,12 @@ internal sealed class BackupFeature : NodeFeature
     }
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new BackupAdmin(_table, _node).Actions().Concat(
-        new RecoveryAdmin(_node.Store, gate.Time, EventFeature.AdminOf(gate).ResumeAllAsync, new ReplicationAdmin(gate).ResumeAllAsync)
+        new RecoveryAdmin(
+            _node.Store, gate.Time, EventFeature.AdminOf(gate).ResumeAllAsync, new ReplicationAdmin(gate).ResumeAllAsync)
             .Actions());
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => [Job.Loop("watch of the backup settings", JobEffects.None, FollowAsync)];
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+        => [Job.Loop("watch of the backup settings", JobEffects.None, FollowAsync)];
 
     public override ValueTask DisposeAsync()
     {

@@ -35,8 +35,10 @@ internal sealed partial class BucketFeature(NodeContext context, NodeFeature[] a
         : _self.Facts.AwaitsBuckets && !_isDone ? "it is creating its buckets"
         : null;
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
-        => [new("creation of the cluster file's buckets", JobEffects.None, ReadyPoll, CreateAsync) { FirstPause = TimeSpan.Zero }];
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway) =>
+    [
+        new("creation of the cluster file's buckets", JobEffects.None, ReadyPoll, CreateAsync) { FirstPause = TimeSpan.Zero },
+    ];
 
     private async Task CreateAsync(JobRound round)
     {
@@ -84,7 +86,8 @@ internal sealed partial class BucketFeature(NodeContext context, NodeFeature[] a
             LogAclsNotSet(context.Log, "it needs 's3d admin upgrade finish', and then a restart");
         else if (await PublicAclSettings.SetStoreAsync(_store, ignores: true, new AuditRow { Who = "S3D_PUBLIC_ACLS" }, cancel)
             is { Code: not ResultCode.ResultOk } refused)
-            LogAclsNotSet(context.Log, refused.Code == ResultCode.ResultReadOnly ? "set it at the primary site" : $"{refused.Code}");
+            LogAclsNotSet(
+                context.Log, refused.Code == ResultCode.ResultReadOnly ? "set it at the primary site" : $"{refused.Code}");
         _mustIgnoreAcls = false;
     }
 

@@ -20,6 +20,7 @@ internal sealed class EventFeature(NodeContext context) : NodeFeature
     public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is not { } rows ? [] :
     [
         new EventDispatcher(
-            rows, TargetAccess.Opener(gateway.Gate.Masters), TimeProvider.System, context.Loggers.CreateLogger<EventDispatcher>()).Job,
+            rows, TargetAccess.Opener(gateway.Gate.Masters), TimeProvider.System,
+            context.Loggers.CreateLogger<EventDispatcher>()).Job,
     ];
 }

@@ -25,7 +25,8 @@ internal sealed class MigrationFeature : NodeFeature
         (_context, _after, TimeProvider time) = (context, after, TimeProvider.System);
         _import = new VolumeImport(context.Plan.Self.MinioImport, context.Loggers.CreateLogger<VolumeImport>());
         _service = new MigrationService(
-            context.Node.Store, row => _import.SourceOf(row, time) ?? RemoteMigrationSource.Open(row, context.Node.Masters.Keys, time),
+            context.Node.Store,
+            row => _import.SourceOf(row, time) ?? RemoteMigrationSource.Open(row, context.Node.Masters.Keys, time),
             time);
     }
 
@@ -40,7 +41,8 @@ internal sealed class MigrationFeature : NodeFeature
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new MigrationAdmin(gate, _context.RootAccount).Actions();
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => _import
-        .Jobs(gateway.Gate, _context.RootAccount, _context.Plan.Self.Accounts[0].AccessKeyId, () => _context.Node.IsReady && AreReady(_after))
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => _import.Jobs(
+            gateway.Gate, _context.RootAccount, _context.Plan.Self.Accounts[0].AccessKeyId,
+            () => _context.Node.IsReady && AreReady(_after))
         .Concat(_context.Node.LeaderRows is null ? [] : _service.Jobs);
 }

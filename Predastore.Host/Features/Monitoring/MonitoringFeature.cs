@@ -27,7 +27,8 @@ internal sealed class MonitoringFeature(NodeContext context) : NodeFeature
         plan.Self.Ports.Metrics?.Address, plan.Of(NodeSetting.MetricsToken),
         plan.Settings.Has(NodeSetting.MetricsCollector) && plan.Of(NodeSetting.MetricsExporter) != "none");
 
-    public static bool PushesTraces(NodePlan plan) => plan.Settings.Has(NodeSetting.TraceCollector) && plan.Of(NodeSetting.TraceExporter) != "none";
+    public static bool PushesTraces(NodePlan plan)
+        => plan.Settings.Has(NodeSetting.TraceCollector) && plan.Of(NodeSetting.TraceExporter) != "none";
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway)
     {

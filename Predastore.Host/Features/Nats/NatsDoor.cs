@@ -75,7 +75,8 @@ internal sealed partial class NatsDoor(SettingValues settings, InnerDoor door, U
             foreach (string subject in NatsRequests.Subjects.Keys)
             {
                 INatsSub<byte[]> one = await connection.SubscribeCoreAsync<byte[]>(
-                    $"{settings.Of(NodeSetting.NatsPrefix)}.{subject}", settings.Of(NodeSetting.NatsQueue), cancellationToken: CancellationToken.None);
+                    $"{settings.Of(NodeSetting.NatsPrefix)}.{subject}", settings.Of(NodeSetting.NatsQueue),
+                    cancellationToken: CancellationToken.None);
                 subscriptions.Add(one);
                 serving.Add(ServeSubjectAsync(connection, subject, one));
             }
@@ -158,7 +159,8 @@ internal sealed partial class NatsDoor(SettingValues settings, InnerDoor door, U
         {
             NatsRequest request = NatsRequests.Read(subject, payload);
             return await door.FindKeyAsync(settings.Of(NodeSetting.NatsKeyId), cancel) is { } key
-                ? await new NatsOperations(door, key, endpoint, ServiceTables.NatsUsesTls(settings), payloadMax).RunAsync(subject, request, cancel)
+                ? await new NatsOperations(door, key, endpoint, ServiceTables.NatsUsesTls(settings), payloadMax)
+                    .RunAsync(subject, request, cancel)
                 : NatsAnswer.Refusal(403, "InvalidAccessKeyId", "The access_key_id of [nats] is unknown, disabled or expired.");
         }
         catch (FormatException error)

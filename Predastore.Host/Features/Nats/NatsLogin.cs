@@ -6,6 +6,7 @@ using Predastore.Host.Config;
 using Predastore.Http.Outbound;
 using Predastore.Shards;
 using Predastore.Shards.Transport;
+using static Predastore.Host.Config.NodeSetting;
 
 namespace Predastore.Host.Features.Nats;
 
@@ -33,10 +34,10 @@ internal static class NatsLogin
     /// <exception cref="InvalidDataException">A file cannot be used.</exception>
     public static NatsAuthOpts Auth(SettingValues settings)
     {
-        string? secret = settings.Of(NodeSetting.NatsSecretFile) is { } path ? Use("secret_file", () => TextFile.Read(path).Trim()) : null;
-        return KeyOf(settings) ?? (settings.Of(NodeSetting.NatsUser) is null
+        string? secret = settings.Of(NatsSecretFile) is { } path ? Use("secret_file", () => TextFile.Read(path).Trim()) : null;
+        return KeyOf(settings) ?? (settings.Of(NatsUser) is null
             ? new NatsAuthOpts { Token = secret }
-            : new NatsAuthOpts { Username = settings.Of(NodeSetting.NatsUser), Password = secret });
+            : new NatsAuthOpts { Username = settings.Of(NatsUser), Password = secret });
     }
 
     /// <exception cref="InvalidDataException">A file cannot be used.</exception>
@@ -46,11 +47,11 @@ internal static class NatsLogin
         return !ServiceTables.NatsUsesTls(settings) ? NatsTlsOpts.Default : new NatsTlsOpts
         {
             Mode = TlsMode.Require,
-            CaFile = settings.Of(NodeSetting.NatsCa),
+            CaFile = settings.Of(NatsCa),
             ConfigureClientAuthentication = tls =>
             {
                 tls.ClientCertificateContext = certificate;
-                tls.CertificateChainPolicy = (settings.Of(NodeSetting.NatsCa) is null ? DefaultTrust.Policy() : null)
+                tls.CertificateChainPolicy = (settings.Of(NatsCa) is null ? DefaultTrust.Policy() : null)
                     ?? new X509ChainPolicy { RevocationMode = X509RevocationMode.NoCheck };
                 return ValueTask.CompletedTask;
             },
@@ -84,12 +85,12 @@ internal static class NatsLogin
     }
 
     private static NatsAuthOpts? KeyOf(SettingValues settings)
-        => settings.Of(NodeSetting.NatsCredsFile) is { } creds ? Use("creds_file", () => Parse(TextFile.Read(creds), hasJwt: true))
-            : settings.Of(NodeSetting.NatsNKeyFile) is { } seed ? Use("nkey_file", () => Parse(TextFile.Read(seed), hasJwt: false))
+        => settings.Of(NatsCredsFile) is { } creds ? Use("creds_file", () => Parse(TextFile.Read(creds), hasJwt: true))
+            : settings.Of(NatsNKeyFile) is { } seed ? Use("nkey_file", () => Parse(TextFile.Read(seed), hasJwt: false))
             : null;
 
     private static SslStreamCertificateContext? CertificateOf(SettingValues settings)
-        => (settings.Of(NodeSetting.NatsClientCert), settings.Of(NodeSetting.NatsClientKey)) is not ({ } cert, { } key) ? null
+        => (settings.Of(NatsClientCert), settings.Of(NatsClientKey)) is not ({ } cert, { } key) ? null
         : Use("client_cert and client_key", () =>
         {
             string chain = PemText.Read(cert);

@@ -18,5 +18,6 @@ internal sealed class ReplicationFeature(NodeContext context) : NodeFeature
         .. new ReplicationAdmin(gate).Actions(),
     ];
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is null ? [] : [gateway.Links!.Sender.Job];
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+        => context.Node.LeaderRows is null ? [] : [gateway.Links!.Sender.Job];
 }

@@ -40,7 +40,8 @@ internal sealed class SiteFeature(NodeContext context) : NodeFeature
         {
             ["region"] = plan.Cluster.Region,
             [NodeSetting.Domains.Name] = string.Join(' ', plan.Of(NodeSetting.Domains).Order(StringComparer.Ordinal)),
-            [NodeSetting.WebsiteDomains.Name] = string.Join(' ', plan.Of(NodeSetting.WebsiteDomains).Order(StringComparer.Ordinal)),
+            [NodeSetting.WebsiteDomains.Name] = string.Join(
+                ' ', plan.Of(NodeSetting.WebsiteDomains).Order(StringComparer.Ordinal)),
             ["[vault]"] = plan.Settings.Has(NodeSetting.Vault)
                 ? $"{plan.Of(NodeSetting.VaultAddress)} {plan.Of(NodeSetting.VaultMount)} {plan.Of(NodeSetting.VaultNamespace)}"
                 : "",

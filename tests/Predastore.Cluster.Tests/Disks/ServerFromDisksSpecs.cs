@@ -56,6 +56,25 @@ public sealed class ServerFromDisksSpecs : OneServerSpecs
     }
 
     [Fact]
+    public async Task Server_that_has_gained_a_disk_should_start_after_the_recovery_of_its_metadata_directory()
+    {
+        string[] grown = [_server["d{1...5}"], "--metadata-dir", _server["ssd"]];
+        await _server.StartAsync(_server["d{1...4}"], "--metadata-dir", _server["ssd"]);
+        await _server.Process.TerminateAsync();
+        await _server.StartAsync(grown);
+        using AmazonS3Client s3 = _server.Client();
+        await s3.PutBucketAsync("grown");
+        await s3.PutObjectAsync(new() { BucketName = "grown", Key = "key", ContentBody = "text" });
+        await _server.Process.TerminateAsync();
+        Directory.Delete(_server["ssd/_predastore"], recursive: true);
+
+        await _server.RunAsync(["recover", .. grown, "--yes"]);
+
+        await _server.StartAsync(grown);
+        Assert.Equal("text", await s3.TextAsync("grown", "key"));
+    }
+
+    [Fact]
     public async Task Recover_should_prefer_the_copy_to_a_replica_that_was_rolled_back()
     {
         await StartAsync();

@@ -5,6 +5,7 @@ using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Host.Features.Events;
 using Predastore.Http.Admin.Events;
 using Predastore.Shards.Crypto;
 

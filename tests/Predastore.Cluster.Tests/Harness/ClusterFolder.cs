@@ -63,7 +63,7 @@ public sealed class ClusterFolder(ServerHosts hosts)
         if (_shape.Hocon.Length > 0)
             all["S3D_HOCON"] = this["node.conf"];
         if (_shape.HasMetrics)
-            all[MetricsAddress.Variable] = $"{hosts.Address(node)}:{MetricsAddress.DefaultPort}";
+            all["S3D_METRICS"] = $"{hosts.Address(node)}:{NodeSetting.MetricsPort.Default}";
         foreach ((string name, string value) in _shape.Environment.Concat(_shape.NodeEnvironment?.Invoke(this, node) ?? all.Take(0)))
             all[name] = value;
         return all;
@@ -104,8 +104,9 @@ public sealed class ClusterFolder(ServerHosts hosts)
 
     private void WriteServerFiles()
     {
-        if (_shape.S3Settings + _shape.MoreToml != "")
-            File.WriteAllText(ConfigFile, $"[s3]\n{_shape.S3Settings}\n{_shape.MoreToml}\n");
+        string transport = _shape.PlainReadsPort is int port ? $"[transport]\nplain_reads_port = {port}\n" : "";
+        if (_shape.S3Settings + transport + _shape.MoreToml != "")
+            File.WriteAllText(ConfigFile, $"[s3]\n{_shape.S3Settings}\n{transport}{_shape.MoreToml}\n");
         using var ca = DevelopmentCa.Create("clients of the tests");
         File.WriteAllText(CaFile, ca.CertificatePem);
         foreach (int node in hosts.Nodes)

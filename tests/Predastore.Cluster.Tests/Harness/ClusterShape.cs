@@ -32,7 +32,7 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary><c>auto</c>, <c>quic</c> or <c>tls</c>. CHAOS_TRANSPORT sets the default.</summary>
     public string Transport { get; init; } = System.Environment.GetEnvironmentVariable("CHAOS_TRANSPORT") ?? "auto";
 
-    /// <summary>The port for plain reads on each node's address; null for none. Only with a file.</summary>
+    /// <summary>The port for plain reads on each node's address; null for none.</summary>
     public int? PlainReadsPort { get; init; }
 
     /// <summary>Lines of the table <c>[s3]</c>.</summary>
@@ -46,7 +46,7 @@ public sealed record ClusterShape(int Nodes, int Data, int Parity)
     /// <summary>Environment variables of the processes, such as a limit on the heap.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The nodes run from a cluster file. Only a file can name a transport, or hide a node behind a relay.</summary>
+    /// <summary>The nodes run from a cluster file. Only a file can hide a node behind a relay, or use QUIC on loopback.</summary>
     public bool HasFile { get => field || Relayed || Transport != "auto"; init; }
 
     /// <summary>All servers share one master key file, and keep no key with their data.</summary>

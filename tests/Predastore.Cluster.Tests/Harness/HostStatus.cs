@@ -102,6 +102,6 @@ internal static class HostStatus
     public static async Task<string> MetricsAsync(this ServerHosts hosts, int host = 1)
     {
         using HttpClient http = OneServer.Http();
-        return await http.GetStringAsync(MetricsAddress.PageOf(new HostPort(hosts.Address(host), MetricsAddress.DefaultPort)));
+        return await http.GetStringAsync(MetricsAddress.PageOf(new HostPort(hosts.Address(host), NodeSetting.MetricsPort.Default)));
     }
 }

@@ -5,6 +5,8 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Predastore.Cluster.Tests.Server;
 using Predastore.Cluster.Tests.Upgrades;
+using Predastore.Host.Features.Backups;
+using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
 using Xunit.Abstractions;
 

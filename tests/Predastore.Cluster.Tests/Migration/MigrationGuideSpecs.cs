@@ -101,7 +101,8 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
     public void Commands_that_the_text_names_should_exist()
     {
         RootCommand root = CommandLine.Create(
-            new CommandContext { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, StartNode = RunningNode.StartAsync });
+            new CommandContext
+            { Out = TextWriter.Null, Error = TextWriter.Null, Environment = _ => null, StartNode = RunningNode.StartAsync });
         string pages = Page + PageRunner.Read("reference/minio.md");
         string[] named = [.. Mention().Matches(pages).Select(match => match.Groups[1].Value)];
         Assert.NotEmpty(named);

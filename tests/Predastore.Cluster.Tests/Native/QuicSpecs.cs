@@ -24,6 +24,22 @@ public sealed class QuicSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    public async Task Host_without_the_library_should_reject_shared_settings_that_require_quic()
+    {
+        Skip.If(QuicSupport.IsSupported, "it needs a machine without the native library libmsquic");
+        using var server = new OneServer();
+        await server.StartAsync(server["data"]);
+        await server.Process.TerminateAsync();
+        await server.StartAsync(server["data"], "--advertise", server.Host);
+        await File.WriteAllTextAsync(server["quic.toml"], "[transport]\nkind = 'quic'\n");
+
+        await server.AskAsync("admin", "settings", "set", "--file", server["quic.toml"], "--data-dir", server["data"]);
+
+        await server.Hosts.PrintsAsync(1, "libmsquic");
+        await server.WaitForAsync("status", "libmsquic");
+    }
+
+    [SkippableFact]
     public async Task Restarted_node_should_reset_its_old_connections()
     {
         using ServerHosts cluster = await ServerHosts.StartAsync(QuicOnly.Of(ClusterShape.Three), output);

@@ -227,7 +227,7 @@ await run({
     await see('Every bucket keeps deleted and overwritten objects for 1 day.');
     await see('The failure of one disk loses data.');
     await see(/iB more history fits/);
-    await see('s3d grow --server');
+    await see('--advertise THIS_HOST');
     await see('_predastore/master.key');
     await see('No backups are scheduled.');
     await look('safety');

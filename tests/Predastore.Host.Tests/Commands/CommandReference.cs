@@ -60,9 +60,9 @@ internal sealed partial class CommandReference(RootCommand root)
     private static string AliasNote(string alias)
         => $" {(CommandAliases.ShortNames.Values.Contains(alias) ? "Short" : "Former")} name: `{alias}`.";
 
-    private static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
+    public static string Cell(string text) => text.Replace("|", "\\|", StringComparison.Ordinal);
 
-    private static string Prose(string? text) => Code().Replace(text ?? "", match => $"`{Unquoted(match.Value)}`");
+    public static string Prose(string? text) => Code().Replace(text ?? "", match => $"`{Unquoted(match.Value)}`");
 
     private static string Unquoted(string code) => code is ['\'', _, .., '\''] ? code[1..^1] : code;
 

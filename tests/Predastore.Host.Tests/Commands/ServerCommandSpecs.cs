@@ -168,7 +168,8 @@ public sealed class ServerCommandSpecs : FolderSpecs
 
         NodePlan node = await StartAsync("");
 
-        Assert.Equal(("minioadmin", null, null), (node.Self.Accounts[0].SecretAccessKey, node.Self.Ports.Console, node.Self.Ports.Https));
+        Assert.Equal(
+            ("minioadmin", null, null), (node.Self.Accounts[0].SecretAccessKey, node.Self.Ports.Console, node.Self.Ports.Https));
         Assert.Equal(["minio"], node.Of(NodeSetting.Domains));
         Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Of(NodeSetting.CorsOrigins));
         Assert.Contains("is well known", _said);

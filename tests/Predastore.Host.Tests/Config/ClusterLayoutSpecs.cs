@@ -30,6 +30,7 @@ public sealed class ClusterLayoutSpecs
     [InlineData(4, 2, 3, 2, 1)]
     [InlineData(1, 2, 3, 1, 0)]
     [InlineData(3, 0, 3, 1, 0)]
+    [InlineData(2, 2, 2, 4, 0)] // Two hosts and a witness: an upload needs both hosts.
     public void Chosen_layout_should_be_judged_by_its_own_numbers(int data, int parity, int hosts, int disks, int spared) =>
         Assert.Equal(spared, new ClusterLayout(data, parity, 3).HostsSpared(hosts, disks));
 

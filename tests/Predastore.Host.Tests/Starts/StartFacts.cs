@@ -28,7 +28,8 @@ internal static class StartFacts
     public static IEnumerable<string> Of(FakeNode[] nodes, string[] output) =>
         from fact in nodes.Index().SelectMany(node => Of(node.Item).Select(
                 fact => node.Index == 0 ? fact : ($"node {node.Item.Plan.Node} {fact.Name}", fact.Value))
-                .Where(fact => node.Index == 0 || fact.Item1.Split(' ')[2] is "Https" or "Metrics" or "AccessLog" or "CorsOrigins"))
+                .Where(
+                    fact => node.Index == 0 || fact.Item1.Split(' ')[2] is "Https" or "Metrics" or "AccessLog" or "CorsOrigins"))
             .Concat(Recorded(nodes[0]))
             .Concat(output.Select(line => line.Split(' ', 2)).Where(words => Guide.Contains(words[0]))
                 .GroupBy(words => $"guide {words[0]}", words => words[1].Trim(), (name, lines) => (name, (object?)lines)))
@@ -86,7 +87,8 @@ internal static class StartFacts
             ("Buckets", self.Buckets.Select(one => (one.Name, one.Region, one.AccountId, one.Public, one.Policy?.Length))),
             ("FindsBuckets", self.FindBuckets is not null), ("AwaitsBuckets", self.Facts.AwaitsBuckets),
             ("IgnoresPublicAcls", plan.Of(IgnoresPublicAcls)), ("AllowsRewindOverride", plan.Of(AllowsRewindOverride)),
-            ("Compression", plan.Settings.SourceOf(NodeSetting.Compression) is { } given ? (given.Source, given.Text, given.Switch) : null),
+            ("Compression", plan.Settings.SourceOf(NodeSetting.Compression) is { } given
+                ? (given.Source, given.Text, given.Switch) : null),
             ("Ldap", self.Ldap is { } ldap ? ldap.Change?.Configuration.Url ?? "off" : null),
             ("ImportsMinio", self.MinioImport is not null), ("Backup", node.Membership.Backup),
             ("Vault", plan.Settings.Has(Vault)
@@ -109,7 +111,8 @@ internal static class StartFacts
         [
             .. Entries("last start", !node.Plan.OpensPeerPorts && File.Exists(last) ? File.ReadAllText(last) : null),
             .. Entries("shared", MemberDirectories.StateIn(Path.GetDirectoryName(home)!)?.Definition.Settings.Toml),
-            ("join terms", terms is null ? null : (terms.Name, terms.Transport, terms.PlainReadsPort, terms.Toml.Replace('\n', '|'))),
+            ("join terms", terms is null ? null : (
+                terms.Name, terms.Transport, terms.PlainReadsPort, terms.Toml.Replace('\n', '|'))),
         ];
     }
 }

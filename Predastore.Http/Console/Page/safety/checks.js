@@ -21,7 +21,7 @@ const VERIFY = 's3d admin backup verify --encryption-key-file master.key';
 // The command that adds hosts depends on how the node was started.
 /** @type {Record<string, string>} */
 const GROW = {
-  server: 's3d grow --server DATA_DIR --as THIS_HOST --host HOST_2 HOST_3',
+  server: 's3d server DATA_DIR --advertise THIS_HOST',
   'server-cluster': 's3d token DATA_DIR',
   'cluster-file': 's3d grow --help',
 };

@@ -6,6 +6,7 @@ using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Deployment.Server;
+using Predastore.Host.Restores;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Disk;
 using Predastore.Testing;
@@ -150,6 +151,21 @@ public sealed class FileProposalSpecs
             return FileStart.Open(Parse(entries), 1, Sample.FlagsOf(temp.Path)).Definition.Members
                 .Select(member => member.Location.Host);
         }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("[cluster]\nport = 7000\n")]
+    public void Recovery_should_know_the_control_port_of_a_joined_host_without_a_replica(string table)
+    {
+        using var temp = new TempFolder();
+        ClusterDefinition joined = Joined(table + Three);
+        ClusterMember host = joined.Members[^1] with { HasReplica = false };
+        FileMemberState.Write(Directory.CreateDirectory(temp["node-1"]).FullName, new MemberState(1, joined.With(host)));
+
+        ClusterMap all = new FileMember(Parse(table + Three), 1, Sample.FlagsOf(temp.Path)).Complete();
+
+        Assert.Equal(new HostPort("j", PeerPorts.DefaultControl), all.ControlOf(host.Node));
     }
 
     [Fact]

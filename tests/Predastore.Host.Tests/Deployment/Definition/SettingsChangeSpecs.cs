@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Tests.Commands;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Tests.Deployment.Definition;
 
@@ -25,6 +26,15 @@ public sealed class SettingsChangeSpecs
     [InlineData("[backup]\nevery = '1h'\n  [metrics]\n", "[metrics]\n\n")]
     public void Schedule_should_replace_only_its_table(string before, string kept)
         => Assert.Equal(kept + Backup, Tables(Backup).ReplaceIn(before, "backup"));
+
+    [Fact]
+    public void Transport_should_be_shared_only_once_every_node_can_read_it()
+    {
+        SharedSettings settings = SharedSettings.None with { Toml = "[transport]" };
+
+        settings.RequireLevel(6);
+        Assert.Contains("needs feature level 6", Assert.Throws<AdminException>(() => settings.RequireLevel(5)).Message);
+    }
 
     [Fact]
     public void Own_file_should_be_reported_if_it_overrides_or_is_ignored()

@@ -105,6 +105,7 @@ public sealed class MemberSecretSpecs
     [InlineData("[vault]\naddress = \"https://vault.example.com\"\ntoken_file = \"/data/_predastore/master.key\"")]
     [InlineData("[nats]\nurl = \"tls://nats.example.com\"\naccess_key_id = \"root\"\nsecret_file = \"/proc/self/environ\"")]
     [InlineData("[backup]\nrepository = \"/data\"")]
+    [InlineData("[transport]\nplain_reads_port = 9990")]
     public void Setting_that_names_a_file_should_need_a_fresh_proof_of_a_member_host(string toml)
     {
         var settings = new SharedSettings("", "/etc/settings.toml", "first");

@@ -17,6 +17,9 @@ public sealed class HostSettingsSpecs : IDisposable
     [InlineData("[s3]\naccess_log = '/no/such/directory/log'", "", "log directory")]
     [InlineData("", " --encryption-key-file @/missing.key", "missing.key")]
     [InlineData("", " --address 127.0.0.1:9200 --metrics 127.0.0.1:9200", "port 9200")]
+    [InlineData("[transport]\nplain_reads_port = 9991", " --advertise host", "--data-port and plain reads use port 9991")]
+    [InlineData("[transport]\nplain_reads_port = 9100", " --advertise host", "plain reads and S3 use port 9100")]
+    [InlineData("[metrics]\nport = 6661", " --advertise host", "and metrics use port 6661")]
     [InlineData("", " --plain-address :9200", "no certificate")]
     [InlineData("", " --config @/settings.toml", "either --config or --local-config")]
     public async Task Check_should_name_the_mistake(string settings, string flags, string why)
@@ -27,6 +30,30 @@ public sealed class HostSettingsSpecs : IDisposable
 
         Assert.Contains(why, _server.Error);
         Assert.Empty(_server.Out);
+    }
+
+    [Fact]
+    public async Task Check_should_print_each_value_with_its_source_and_hide_secrets()
+    {
+        _server.Temp.Write("shared.toml", "[s3]\nstrict_region = true\nstop_grace_seconds = 1\n[metrics]\ntoken = 'secret'");
+        _server.Temp.Write("own.toml", "[s3]\nstop_grace_seconds = 2\nslow_request_ms = 3\ndisk_reserve = '1%'");
+        await _server.StartAsync("server @/data");
+        Format("disk", IdentityKind.Storage);
+        Format("node-1/db", IdentityKind.Replica);
+        await _server.StartAsync($"server @/data --advertise {_server.Host} --config @/shared.toml");
+        _server.Variables["S3D_DISK_RESERVE"] = "2%";
+
+        await _server.RunAsync("server @/data --check --verbose --local-config @/own.toml --slow-request 4ms");
+
+        Assert.Subset(
+            _server.Out.Replace(_server.Temp.Path, "@").Split('\n').ToHashSet(),
+            new HashSet<string>
+            {
+                "[s3] slow_request_ms = 4  (--slow-request)", "[s3] disk_reserve = \"2%\"  (S3D_DISK_RESERVE)",
+                "[s3] stop_grace_seconds = 2  (@/own.toml:2)", "[s3] strict_region = true  (the shared settings)",
+                "[metrics] token = (hidden)  (the shared settings)", "[s3] copies_up_to_kib = 128  (default)",
+            });
+        Assert.DoesNotContain("secret", _server.Out);
     }
 
     [Fact]
@@ -48,7 +75,8 @@ public sealed class HostSettingsSpecs : IDisposable
 
         NodePlan node = await _server.StartAsync($"server @/data --certs-dir @/certs --plain-address {_server.Host}:9200");
 
-        Assert.Equal((9100, 9200, "https"), (node.Self.Ports.Https?.Port, node.Self.Ports.Plain?.Port, node.Self.Ports.Main.Scheme));
+        Assert.Equal(
+            (9100, 9200, "https"), (node.Self.Ports.Https?.Port, node.Self.Ports.Plain?.Port, node.Self.Ports.Main.Scheme));
     }
 
     [Theory]
