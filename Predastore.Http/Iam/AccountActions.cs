@@ -32,7 +32,7 @@ internal static class AccountActions
     {
         string name = call.NeededName("AccountName");
         await Named.RequireFreeAsync(call, IdentityType.IdentityAccount, name);
-        IdentityRow account = call.New(IdentityType.IdentityAccount, "", name);
+        IdentityRow account = call.New(IdentityType.IdentityAccount, name, path: "");
         account.Id = RandomNumberGenerator.GetString("0123456789", IdDigits);
         (account.CanonicalId, account.Email) = (CanonicalIds.Of(account.Id), call["Email"] ?? "");
         if (call.Gate.Identities.FindAccount(account.Id) is not null || (account.Email.Length > 0 && call.Gate.Identities.FindGrantee(account.Email) is not null))

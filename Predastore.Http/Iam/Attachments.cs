@@ -74,9 +74,8 @@ internal static class Attachments
             return Paging.List(call, "AttachedPolicies", policies.FindAll(policy => Paging.HasPath(call, policy)),
                 policy => new object[] { new XElement("PolicyName", policy.Name), new XElement("PolicyArn", ArnOf(policy)) });
         });
-        yield return new($"Put{name}Policy", async call =>
+        yield return new($"Put{name}Policy", Named.Change(FindAsync, (call, row) =>
         {
-            IdentityRow row = await FindAsync(call);
             string policy = call.NeededName("PolicyName", NameMax);
             ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
             if (row.Inline.FirstOrDefault(inline => inline.Name == policy) is { } old)
@@ -85,12 +84,11 @@ internal static class Attachments
                 row.Inline.Add(new NamedPolicy { Name = policy, Text = text });
             if (row.Inline.Sum(inline => inline.Text.Length) > PolicyBytesMax)
                 throw IamError.Limit($"Maximum policy size of {PolicyBytesMax} bytes exceeded for {Arns.NameOf(kind)} {row.Name}");
-            call.Put(row);
-            return [];
-        });
+        }));
         yield return new($"Get{name}Policy", async call =>
         {
-            (IdentityRow row, NamedPolicy policy) = await InlineAsync(call);
+            IdentityRow row = await FindAsync(call);
+            NamedPolicy policy = InlineOf(call, row);
             return [new XElement(name + "Name", row.Name), new XElement("PolicyName", policy.Name), IamXml.Policy("PolicyDocument", policy.Text.Span)];
         });
         yield return new($"List{name}Policies", async call =>
@@ -98,22 +96,15 @@ internal static class Attachments
             IdentityRow row = await FindAsync(call);
             return Paging.List(call, "PolicyNames", [.. row.Inline.Select(policy => policy.Name).Order(StringComparer.OrdinalIgnoreCase)], policy => policy);
         });
-        yield return new($"Delete{name}Policy", async call =>
-        {
-            (IdentityRow row, NamedPolicy policy) = await InlineAsync(call);
-            row.Inline.Remove(policy);
-            call.Put(row);
-            return [];
-        });
+        yield return new($"Delete{name}Policy", Named.Change(FindAsync, (call, row) => row.Inline.Remove(InlineOf(call, row))));
 
         Task<IdentityRow> FindAsync(IamCall call) => call.FindAsync(kind, call.Needed(name + "Name"));
 
-        async Task<(IdentityRow Row, NamedPolicy Policy)> InlineAsync(IamCall call)
+        NamedPolicy InlineOf(IamCall call, IdentityRow row)
         {
-            IdentityRow row = await FindAsync(call);
             string policy = call.Needed("PolicyName");
-            return (row, row.Inline.FirstOrDefault(inline => inline.Name == policy)
-                ?? throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} policy with name {policy}"));
+            return row.Inline.FirstOrDefault(inline => inline.Name == policy)
+                ?? throw IamError.NoSuchEntity($"The {Arns.NameOf(kind)} policy with name {policy}");
         }
     }
 
@@ -129,12 +120,7 @@ internal static class Attachments
             call.Put(row);
             return [];
         });
-        yield return new($"Delete{name}PermissionsBoundary", async call =>
-        {
-            IdentityRow row = await call.FindAsync(kind, call.Needed(name + "Name"));
-            row.Boundary = "";
-            call.Put(row);
-            return [];
-        });
+        yield return new($"Delete{name}PermissionsBoundary", Named.Change(
+            call => call.FindAsync(kind, call.Needed(name + "Name")), (_, row) => row.Boundary = ""));
     }
 }

@@ -104,8 +104,8 @@ internal static class DirectoryRows
         if (row is null)
         {
             await call.RequireLevelOfSitesAsync(Feature.Ldap, "An LDAP user or group");
-            row = call.New(kind, "AIDA", DirectoryNames.Of(dn));
-            (row.Path, row.Directory) = (DirectoryNames.Path, new DirectoryEntry { Dn = dn });
+            row = call.New(kind, DirectoryNames.Of(dn), DirectoryNames.Path);
+            row.Directory = new DirectoryEntry { Dn = dn };
             if (kind == IdentityType.IdentityGroup)
                 row.Id = await NewGroupIdAsync(call, dn);
             call.Put(row);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Xml.Linq;
 using Predastore.Actors.Metadata;
@@ -31,7 +30,7 @@ internal static class EncryptionKeyActions
         if (!KeyName.IsValid(name))
             throw IamError.Invalid($"{Name} must have 1 to 128 letters, digits or characters of -_/. and must not begin with key/ or alias/.");
         await Named.RequireFreeAsync(call, IdentityType.IdentityEncryptionKey, name);
-        IdentityRow key = call.New(IdentityType.IdentityEncryptionKey, "", name);
+        IdentityRow key = call.New(IdentityType.IdentityEncryptionKey, name, path: "");
         key.Id = name;
         byte[] secret = RandomNumberGenerator.GetBytes(InnerKey.SizeBytes);
         key.Secret = call.Gate.Masters.WrapSecret(secret);
@@ -45,7 +44,7 @@ internal static class EncryptionKeyActions
         return [IamXml.List("Keys", await call.ReferringAsync(IdentityType.IdentityEncryptionKey, ""), key => new object?[]
         {
             new XElement(Name, key.Name), new XElement("Status", key.Inactive ? "Disabled" : "Enabled"),
-            new XElement("Created", DateTimeOffset.FromUnixTimeMilliseconds(key.CreatedMs).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture)),
+            IamXml.Time("Created", key.CreatedMs),
         })];
     }
 

@@ -16,8 +16,7 @@ internal static class GivenUsers
         if (await call.PeekAsync(IdentityType.IdentityUser, name) is { } known)
             return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the user {known.Name}");
         await DirectoryRows.RequireNoLoginAsync(call, name);
-        IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
-        user.Path = "/";
+        IdentityRow user = call.New(IdentityType.IdentityUser, name);
         call.Put(user);
         return user;
     }

@@ -19,10 +19,7 @@ internal static class GroupActions
         ["CreateGroup"] = async call =>
         {
             string name = call.NeededName("GroupName", NameMax), path = call.Path();
-            call.Require(Arns.Of(IdentityType.IdentityGroup, call.Account, path, name));
-            await Named.RequireFreeAsync(call, IdentityType.IdentityGroup, name);
-            IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
-            group.Path = path;
+            IdentityRow group = await Named.NewAsync(call, IdentityType.IdentityGroup, name, path);
             call.Put(group);
             return [new XElement("Group", Content(group))];
         },

@@ -19,8 +19,8 @@ internal static class GroupRoles
     public static async Task<IdentityRow> FindOrAddAsync(IamCall call)
     {
         (string name, string trust) = await ReadAsync(call);
-        IdentityRow role = call.New(IdentityType.IdentityRole, "AROA", name);
-        (role.Path, role.SessionSecondsMax) = (Path, WorkingDaySeconds);
+        IdentityRow role = call.New(IdentityType.IdentityRole, name, Path);
+        role.SessionSecondsMax = WorkingDaySeconds;
         await RoleActions.SetTrustAsync(call, role, trust);
         return await call.PeekAsync(IdentityType.IdentityRole, name) is not { } known ? role
             : known.Path == Path && PolicyTexts.AreSame(known.Document.Span, role.Document.Span) ? known

@@ -287,26 +287,16 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         // The search for a login name reads all directory users, so only a root or an administrator may start it.
         if (caller.Principal.Kind == PrincipalKind.Root || DirectoryNames.HasDn(name))
             name = await DirectoryNames.ResolveAsync(gate.Store, Account, name, cancel);
-        return (await FindAsync(new IdentityName { Kind = kind, Account = Account, Folded = Arns.Fold(name) })).SingleOrDefault();
+        return (await PeekAsync(kind, [name])).SingleOrDefault();
     }
 
     /// <summary>Identities by name; those that do not exist are left out. Nobody's rights are asked for.</summary>
-    public async Task<List<IdentityRow>> PeekAsync(IdentityType kind, IEnumerable<string> names)
-    {
-        var found = new List<IdentityRow>();
-        foreach (string[] some in names.Select(Arns.Fold).Distinct().Chunk(NamesAtOnce))
-            found.AddRange(await FindAsync([.. some.Select(name => new IdentityName { Kind = kind, Account = Account, Folded = name })]));
-        return found;
-    }
+    public Task<List<IdentityRow>> PeekAsync(IdentityType kind, IEnumerable<string> names) => FindAsync(
+        names.Select(Arns.Fold).Distinct().Select(name => new IdentityName { Kind = kind, Account = Account, Folded = name }));
 
     /// <summary>Identities by id; those that are gone are left out.</summary>
-    public async Task<List<IdentityRow>> FindAsync(IdentityType kind, IEnumerable<string> ids)
-    {
-        var found = new List<IdentityRow>();
-        foreach (string[] some in ids.Chunk(NamesAtOnce))
-            found.AddRange(await FindAsync([.. some.Select(id => new IdentityName { Kind = kind, Id = id })]));
-        return found;
-    }
+    public Task<List<IdentityRow>> FindAsync(IdentityType kind, IEnumerable<string> ids)
+        => FindAsync(ids.Select(id => new IdentityName { Kind = kind, Id = id }));
 
     /// <summary>One page of the identities of a kind.</summary>
     public async Task<QueryResult> ListAsync(ListIdentities query)
@@ -341,13 +331,23 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     public void Delete(IdentityRow row) => _change.Deletes.Add(new IdentityName { Kind = row.Kind, Id = row.Id });
 
     /// <summary>A row for something new.</summary>
-    public IdentityRow New(IdentityType kind, string prefix, string name) => new()
+    public IdentityRow New(IdentityType kind, string name, string path = "/") => new()
     {
-        Kind = kind, Id = NewId(prefix), Account = Account, Name = name, CreatedMs = NowMs,
+        Kind = kind, Id = NewId(PrefixOf(kind)), Account = Account, Name = name, Path = path, CreatedMs = NowMs,
     };
 
     /// <summary>An id that nothing else has or had.</summary>
     public static string NewId(string prefix) => prefix + RandomNumberGenerator.GetString(UniqueCharacters, prefix.StartsWith("AKIA", StringComparison.Ordinal) ? 16 : 17);
+
+    private static string PrefixOf(IdentityType kind) => kind switch
+    {
+        IdentityType.IdentityUser => "AIDA",
+        IdentityType.IdentityGroup => "AGPA",
+        IdentityType.IdentityRole => "AROA",
+        IdentityType.IdentityPolicy => "ANPA",
+        IdentityType.IdentityProvider => "AOID",
+        _ => "",
+    };
 
     private void Require(string right, string resource, IamFacts facts)
         => Require(new AccessRequest(caller.Principal, right, resource, facts), new AccessTarget { Owner = Account });
@@ -360,13 +360,17 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
         return PolicyEngine.Decide(request, target);
     }
 
-    private async Task<List<IdentityRow>> FindAsync(params IdentityName[] names)
+    private async Task<List<IdentityRow>> FindAsync(IEnumerable<IdentityName> names)
     {
-        if (names.Length == 0)
-            return [];
-        var query = new FindIdentities { Account = Account, Names = { names } };
-        QueryResult found = Heed(await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
-        return [.. found.Identities.Where(row => row.Id.Length > 0)];
+        List<IdentityRow> rows = [];
+        foreach (IdentityName[] some in names.Chunk(NamesAtOnce))
+        {
+            var query = new FindIdentities { Account = Account, Names = { some } };
+            QueryResult found = Heed(await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel));
+            rows.AddRange(found.Identities.Where(row => row.Id.Length > 0));
+        }
+
+        return rows;
     }
 
     private QueryResult Heed(QueryResult result)

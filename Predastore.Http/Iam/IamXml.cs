@@ -20,7 +20,7 @@ internal static class IamXml
     public static XElement List<T>(string name, IEnumerable<T> items, Func<T, object?> content)
     {
         var list = new XElement(name, items.Select(item => new XElement("member", content(item))));
-        list.AddAnnotation(ListMark.Instance);
+        list.AddAnnotation(new ListMark());
         return list;
     }
 
@@ -31,7 +31,7 @@ internal static class IamXml
     public static XElement Policy(string name, ReadOnlySpan<byte> text)
     {
         var policy = new XElement(name, Uri.EscapeDataString(System.Text.Encoding.UTF8.GetString(text)));
-        policy.AddAnnotation(PolicyMark.Instance);
+        policy.AddAnnotation(new PolicyMark());
         return policy;
     }
 
@@ -49,14 +49,8 @@ internal static class IamXml
     }
 
     /// <summary>Marks a policy, which is encoded.</summary>
-    internal sealed class PolicyMark
-    {
-        public static readonly PolicyMark Instance = new();
-    }
+    private sealed class PolicyMark;
 
     /// <summary>Marks an element as a list where its members do not show it.</summary>
-    internal sealed class ListMark
-    {
-        public static readonly ListMark Instance = new();
-    }
+    private sealed class ListMark;
 }

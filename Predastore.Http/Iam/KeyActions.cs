@@ -24,12 +24,7 @@ internal static class KeyActions
             IdentityRow owner = await OwnKeys.OwnerAsync(call);
             return Paging.List(call, "AccessKeyMetadata", await call.KeysOfAsync(owner.Id), key => Content(key, owner));
         },
-        ["UpdateAccessKey"] = async call =>
-        {
-            (_, IdentityRow key) = await FindAsync(call);
-            SetStatus(call, key);
-            return [];
-        },
+        ["UpdateAccessKey"] = Named.Change(FindAsync, SetStatus),
         ["GetAccessKeyLastUsed"] = async call =>
         {
             string id = call.Needed("AccessKeyId");
@@ -48,12 +43,7 @@ internal static class KeyActions
                     new XElement("ServiceName", key.UsedMs > 0 ? "s3" : "N/A"), new XElement("Region", "N/A")),
             ];
         },
-        ["DeleteAccessKey"] = async call =>
-        {
-            (_, IdentityRow key) = await FindAsync(call);
-            call.Delete(key);
-            return [];
-        },
+        ["DeleteAccessKey"] = Named.Delete(FindAsync),
     };
 
     /// <summary>A new key of an owner. Its secret is wrapped in the row, and nobody can read it later.</summary>
@@ -125,11 +115,11 @@ internal static class KeyActions
         return [new XElement("AccessKey", Content(key, owner), new XElement("SecretAccessKey", secret))];
     }
 
-    private static async Task<(IdentityRow Owner, IdentityRow Key)> FindAsync(IamCall call)
+    private static async Task<IdentityRow> FindAsync(IamCall call)
     {
         IdentityRow owner = await OwnKeys.OwnerAsync(call);
         string id = call.Needed("AccessKeyId");
-        return (owner, (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Owner == owner.Id)
-            ?? throw IamError.NoSuchEntity($"The Access Key with id {id}"));
+        return (await call.FindAsync(IdentityType.IdentityKey, [id])).Find(key => key.Owner == owner.Id)
+            ?? throw IamError.NoSuchEntity($"The Access Key with id {id}");
     }
 }

@@ -17,6 +17,30 @@ internal static class Named
             await DirectoryRows.RequireNoLoginAsync(call, name);
     }
 
+    /// <summary>A new row, if the caller may create it and its name is free. The caller completes and puts it.</summary>
+    public static async Task<IdentityRow> NewAsync(IamCall call, IdentityType kind, string name, string path = "/")
+    {
+        call.Require(Arns.Of(kind, call.Account, path, name));
+        await RequireFreeAsync(call, kind, name);
+        return call.New(kind, name, path);
+    }
+
+    /// <summary>An action that finds one row, changes it, and returns nothing.</summary>
+    public static IamAction Change(Func<IamCall, Task<IdentityRow>> find, Action<IamCall, IdentityRow> change) => async call =>
+    {
+        IdentityRow row = await find(call);
+        change(call, row);
+        call.Put(row);
+        return [];
+    };
+
+    /// <summary>An action that finds one row, deletes it, and returns nothing.</summary>
+    public static IamAction Delete(Func<IamCall, Task<IdentityRow>> find) => async call =>
+    {
+        call.Delete(await find(call));
+        return [];
+    };
+
     /// <summary>Refuses to delete what still has policies.</summary>
     /// <exception cref="IamError">DeleteConflict.</exception>
     public static void RequireBare(IdentityRow row)
@@ -48,9 +72,8 @@ internal static class Named
     /// <summary>Tag, Untag and List..Tags of a kind.</summary>
     public static IEnumerable<KeyValuePair<string, IamAction>> Tagging(string name, Func<IamCall, Task<IdentityRow>> find)
     {
-        yield return new("Tag" + name, async call =>
+        yield return new("Tag" + name, Change(find, (call, row) =>
         {
-            IdentityRow row = await find(call);
             foreach (Pair tag in call.Tags())
             {
                 Remove(row, tag.Name);
@@ -59,17 +82,12 @@ internal static class Named
 
             if (row.Tags.Count > IamText.TagsMax)
                 throw IamError.Limit($"Cannot have more than {IamText.TagsMax} tags.");
-            call.Put(row);
-            return [];
-        });
-        yield return new("Untag" + name, async call =>
+        }));
+        yield return new("Untag" + name, Change(find, (call, row) =>
         {
-            IdentityRow row = await find(call);
             foreach (string key in call.Members("TagKeys"))
                 Remove(row, key);
-            call.Put(row);
-            return [];
-        });
+        }));
         yield return new($"List{name}Tags", async call =>
         {
             IdentityRow row = await find(call);

@@ -70,23 +70,15 @@ internal static class PolicyActions
             IdentityRow policy = await NamedAsync(call);
             return Paging.List(call, "Versions", [.. policy.Versions.Reverse()], version => Content(policy, version));
         },
-        ["DeletePolicyVersion"] = async call =>
+        ["DeletePolicyVersion"] = Named.Change(OwnAsync, (call, policy) =>
         {
-            IdentityRow policy = await OwnAsync(call);
             PolicyVersion version = Version(call, policy);
             if (version.Number == policy.DefaultVersion)
                 throw IamError.DeleteConflict("Cannot delete the default version of a policy.");
             policy.Versions.Remove(version);
-            call.Put(policy);
-            return [];
-        },
-        ["SetDefaultPolicyVersion"] = async call =>
-        {
-            IdentityRow policy = await OwnAsync(call);
-            policy.DefaultVersion = Version(call, policy).Number;
-            call.Put(policy);
-            return [];
-        },
+        }),
+        ["SetDefaultPolicyVersion"] = Named.Change(
+            OwnAsync, (call, policy) => policy.DefaultVersion = Version(call, policy).Number),
     };
 
     /// <summary>The policy of the account that <c>PolicyArn</c> names.</summary>
@@ -140,10 +132,8 @@ internal static class PolicyActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         string name = call.NeededName("PolicyName", NameMax), path = call.Path();
-        call.Require(Arns.Of(IdentityType.IdentityPolicy, call.Account, path, name));
-        await Named.RequireFreeAsync(call, IdentityType.IdentityPolicy, name);
-        IdentityRow policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
-        (policy.Path, policy.Description) = (path, call.Description());
+        IdentityRow policy = await Named.NewAsync(call, IdentityType.IdentityPolicy, name, path);
+        policy.Description = call.Description();
         (policy.DefaultVersion, policy.LastVersion) = (1, 1);
         policy.Versions.Add(new PolicyVersion { Number = 1, CreatedMs = call.NowMs, Text = Checked(call.Needed("PolicyDocument"), PolicyKind.Identity) });
         policy.Tags.AddRange(call.Tags());

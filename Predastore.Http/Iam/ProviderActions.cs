@@ -40,11 +40,7 @@ internal static class ProviderActions
             call.Require(Arns.Of(IdentityType.IdentityProvider, call.Account, "", ""));
             return [IamXml.List("OpenIDConnectProviderList", await call.ReferringAsync(IdentityType.IdentityProvider, ""), provider => new XElement("Arn", Arns.Of(provider)))];
         },
-        ["DeleteOpenIDConnectProvider"] = async call =>
-        {
-            call.Delete(await FindAsync(call));
-            return [];
-        },
+        ["DeleteOpenIDConnectProvider"] = Named.Delete(FindAsync),
         ["AddClientIDToOpenIDConnectProvider"] = async call =>
         {
             IdentityRow provider = await FindAsync(call);
@@ -57,30 +53,16 @@ internal static class ProviderActions
             call.Put(provider);
             return [];
         },
-        ["RemoveClientIDFromOpenIDConnectProvider"] = async call =>
+        ["RemoveClientIDFromOpenIDConnectProvider"] = Named.Change(
+            FindAsync, (call, provider) => provider.Audiences.Remove(call.Needed("ClientID"))),
+        ["UpdateOpenIDConnectProviderThumbprint"] = Named.Change(FindAsync, (call, provider) =>
         {
-            IdentityRow provider = await FindAsync(call);
-            provider.Audiences.Remove(call.Needed("ClientID"));
-            call.Put(provider);
-            return [];
-        },
-        ["UpdateOpenIDConnectProviderThumbprint"] = async call =>
-        {
-            IdentityRow provider = await FindAsync(call);
             provider.Thumbprints.Clear();
             provider.Thumbprints.AddRange(Thumbprints(call));
-            call.Put(provider);
-            return [];
-        },
+        }),
 
         // AWS has no such action: it knows only public authorities and thumbprints.
-        ["UpdateOpenIDConnectProviderCa"] = async call =>
-        {
-            IdentityRow provider = await FindAsync(call);
-            provider.Ca = Ca(call);
-            call.Put(provider);
-            return [];
-        },
+        ["UpdateOpenIDConnectProviderCa"] = Named.Change(FindAsync, (call, provider) => provider.Ca = Ca(call)),
     };
 
     private static async Task<IdentityRow> FindAsync(IamCall call)
@@ -109,7 +91,7 @@ internal static class ProviderActions
         await Named.RequireFreeAsync(call, IdentityType.IdentityProvider, name);
         if ((await call.ReferringAsync(IdentityType.IdentityProvider, "")).Count >= ProvidersMax)
             throw IamError.Limit($"Cannot exceed quota for OpenIdConnectProvidersPerAccount: {ProvidersMax}");
-        IdentityRow provider = call.New(IdentityType.IdentityProvider, "AOID", name);
+        IdentityRow provider = call.New(IdentityType.IdentityProvider, name, path: "");
         provider.Url = url.AbsoluteUri.TrimEnd('/');
         provider.Audiences.AddRange(call.Members("ClientIDList").Distinct().Select(ClientId));
         if (provider.Audiences.Count > AudiencesMax)

@@ -22,14 +22,11 @@ internal static class RoleActions
             (List<IdentityRow> roles, IEnumerable<XElement> end) = await Paging.PageAsync(call, IdentityType.IdentityRole);
             return [IamXml.List("Roles", await ContentAsync(call, roles), content => content), .. end];
         },
-        ["UpdateRole"] = async call =>
+        ["UpdateRole"] = Named.Change(FindAsync, (call, role) =>
         {
-            IdentityRow role = await FindAsync(call);
             role.SessionSecondsMax = (uint)call.Number("MaxSessionDuration", (int)role.SessionSecondsMax, SessionSecondsMin, SessionSecondsMax);
             role.Description = call.Has("Description") ? call.Description() : role.Description;
-            call.Put(role);
-            return [];
-        },
+        }),
         ["UpdateRoleDescription"] = async call =>
         {
             IdentityRow role = await FindAsync(call);
@@ -86,10 +83,8 @@ internal static class RoleActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         string name = call.NeededName("RoleName"), path = call.Path();
-        call.Require(Arns.Of(IdentityType.IdentityRole, call.Account, path, name));
-        await Named.RequireFreeAsync(call, IdentityType.IdentityRole, name);
-        IdentityRow role = call.New(IdentityType.IdentityRole, "AROA", name);
-        (role.Path, role.Description) = (path, call.Description());
+        IdentityRow role = await Named.NewAsync(call, IdentityType.IdentityRole, name, path);
+        role.Description = call.Description();
         await SetTrustAsync(call, role, call.Needed("AssumeRolePolicyDocument"));
         role.SessionSecondsMax = (uint)call.Number("MaxSessionDuration", SessionSecondsMin, SessionSecondsMin, SessionSecondsMax);
         role.Boundary = call["PermissionsBoundary"] is { } arn ? (await Attachments.FindPolicyAsync(call, arn)).Id : "";

@@ -23,30 +23,15 @@ internal static class ShortActions
         ["AddUser"] = AddUserAsync,
         ["SetUser"] = SetUserAsync,
         ["AllowGroup"] = AllowGroupAsync,
-        ["DisallowGroup"] = async call =>
-        {
-            call.Delete(await GroupRoles.FindAsync(call));
-            return [];
-        },
+        ["DisallowGroup"] = Named.Delete(GroupRoles.FindAsync),
         ["RemoveUser"] = RemoveUserAsync,
         ["AddKey"] = AddKeyAsync,
-        ["RemoveKey"] = async call =>
-        {
-            call.Delete(await KeyAsync(call));
-            return [];
-        },
-        ["SetKeyStatus"] = async call =>
-        {
-            KeyActions.SetStatus(call, await KeyAsync(call));
-            return [];
-        },
+        ["RemoveKey"] = Named.Delete(KeyAsync),
+        ["SetKeyStatus"] = Named.Change(KeyAsync, KeyActions.SetStatus),
         ["AddGroup"] = async call =>
         {
             string name = call.NeededName("GroupName", 128);
-            call.Require(Arns.Of(IdentityType.IdentityGroup, call.Account, "/", name));
-            await Named.RequireFreeAsync(call, IdentityType.IdentityGroup, name);
-            IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
-            group.Path = "/";
+            IdentityRow group = await Named.NewAsync(call, IdentityType.IdentityGroup, name);
             XElement remarks = await GiveRightsAsync(call, group);
             call.Put(group);
             return [remarks];
@@ -93,10 +78,7 @@ internal static class ShortActions
     private static async Task<object?[]> AddUserAsync(IamCall call)
     {
         string name = call.NeededName("UserName");
-        call.Require(Arns.Of(IdentityType.IdentityUser, call.Account, "/", name));
-        await Named.RequireFreeAsync(call, IdentityType.IdentityUser, name);
-        IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
-        user.Path = "/";
+        IdentityRow user = await Named.NewAsync(call, IdentityType.IdentityUser, name);
         foreach (string group in call.Members("Groups"))
             user.Groups.Add((await call.PeekAsync(IdentityType.IdentityGroup, group) ?? throw IamError.NoSuchEntity($"The group {group}")).Id);
         XElement remarks = await GiveRightsAsync(call, user);
@@ -274,12 +256,8 @@ internal static class ShortActions
     {
         string name = call.NeededName("PolicyName", 128);
         call.Require(Arns.Of(IdentityType.IdentityPolicy, call.Account, "/", name));
-        IdentityRow? policy = await call.PeekAsync(IdentityType.IdentityPolicy, name);
-        if (policy is null)
-        {
-            policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
-            policy.Path = "/";
-        }
+        IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name)
+            ?? call.New(IdentityType.IdentityPolicy, name);
 
         ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
         PolicyActions.Renew(policy, text, call.NowMs);

@@ -61,10 +61,7 @@ internal static class UserActions
     private static async Task<object?[]> CreateAsync(IamCall call)
     {
         string name = call.NeededName("UserName"), path = call.Path();
-        call.Require(Arns.Of(IdentityType.IdentityUser, call.Account, path, name));
-        await Named.RequireFreeAsync(call, IdentityType.IdentityUser, name);
-        IdentityRow user = call.New(IdentityType.IdentityUser, "AIDA", name);
-        user.Path = path;
+        IdentityRow user = await Named.NewAsync(call, IdentityType.IdentityUser, name, path);
         user.Tags.AddRange(call.Tags());
         user.Boundary = call["PermissionsBoundary"] is { } arn ? (await Attachments.FindPolicyAsync(call, arn)).Id : "";
         call.Put(user);

@@ -73,8 +73,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         ImportedUser { Groups: [] } user when DirectoryNames.IsName(item.Name)
             => TakeMappingAsync(user, IdentityType.IdentityUser, user.Policies, user.Login),
         ImportedPolicy policy => Task.FromResult(Take(policy)),
-        ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, "AGPA", group.Policies, []),
-        ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, "AIDA", user.Policies, user.Groups),
+        ImportedGroup group => TakeAsync(group, IdentityType.IdentityGroup, group.Policies, []),
+        ImportedUser user => TakeAsync(user, IdentityType.IdentityUser, user.Policies, user.Groups),
         ImportedKey key => TakeAsync(key),
         _ => throw IamError.Invalid($"{item.Name} is not an identity."),
     };
@@ -87,7 +87,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             : "The existing policy has a different document.";
         ImportResult result = Settle(item, old, difference, () =>
         {
-            IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, "ANPA", item.Name);
+            IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, item.Name);
             PolicyActions.Renew(row, text, call.NowMs);
             MinioOriginals.KeepPolicy(row, item.MinioPolicy);
             return row;
@@ -142,7 +142,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             $"It has {ids.Length} policies, and the limit is {Attachments.AttachedMax}. Merge some of them.");
     }
 
-    private async Task<ImportResult> TakeAsync(ImportedItem item, IdentityType kind, string prefix, IReadOnlyList<string> policies, IReadOnlyList<string> groups)
+    private async Task<ImportResult> TakeAsync(ImportedItem item, IdentityType kind, IReadOnlyList<string> policies, IReadOnlyList<string> groups)
     {
         if (DirectoryNames.IsName(item.Name))
             throw IamError.Invalid("The groups of a directory user come from the directory. Omit them.");
@@ -160,7 +160,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             difference = $"{difference} {await TellAsync(IdentityType.IdentityGroup, "groups", old.Groups, groups)}".TrimStart();
         return Settle(item, old, difference, () =>
         {
-            IdentityRow row = old?.Clone() ?? New(kind, prefix, item.Name);
+            IdentityRow row = old?.Clone() ?? New(kind, item.Name);
             row.Policies.Clear();
             row.Policies.AddRange(policyIds);
             row.Groups.Clear();
@@ -237,14 +237,12 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         return ImportResult.Of(item, old is null ? ImportOutcome.Made : ImportOutcome.Replaced, difference);
     }
 
-    private IdentityRow New(IdentityType kind, string prefix, string name)
+    private IdentityRow New(IdentityType kind, string name)
     {
         int max = kind == IdentityType.IdentityUser ? 64 : 128;
         if (!IamCall.IsName(name, max))
             throw IamError.Invalid($"A name must have 1 to {max} letters, digits or characters of _+=,.@-");
-        IdentityRow row = call.New(kind, prefix, name);
-        row.Path = "/";
-        return row;
+        return call.New(kind, name);
     }
 
     private IdentityRow? Find(IdentityType kind, string name) => _named.GetValueOrDefault((kind, Arns.Fold(name)));

@@ -91,8 +91,7 @@ internal static class McGroups
             return known.Name == name ? known : throw IamError.Exists($"Names are case-insensitive, and the group {known.Name}");
         if (await McDirectory.PeekAsync(call, IdentityType.IdentityGroup, name) is not null)
             throw DirectoryNames.Unmodifiable("The members of an LDAP group can be changed only in the directory.");
-        IdentityRow group = call.New(IdentityType.IdentityGroup, "AGPA", name);
-        group.Path = "/";
+        IdentityRow group = call.New(IdentityType.IdentityGroup, name);
         call.Put(group);
         return group;
     }

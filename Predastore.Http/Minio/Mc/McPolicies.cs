@@ -80,7 +80,8 @@ internal static class McPolicies
         call.Target = $"policy {name}";
         if (!IamCall.IsName(name, NameMax))
             throw IamError.Invalid($"A policy name must have 1 to {NameMax} letters, digits or characters of _+=,.@-");
-        IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? New(call, name);
+        IdentityRow policy = await call.PeekAsync(IdentityType.IdentityPolicy, name)
+            ?? call.New(IdentityType.IdentityPolicy, name);
         if (policy.Name != name)
             throw IamError.Exists($"Names are case-insensitive, and the policy {policy.Name}");
         Write(call, policy, asked.Body);
@@ -210,15 +211,8 @@ internal static class McPolicies
     // A stock policy becomes a policy of the account when somebody gets it.
     private static IdentityRow OfStock(IamCall call, string name)
     {
-        IdentityRow policy = New(call, name);
+        IdentityRow policy = call.New(IdentityType.IdentityPolicy, name);
         Write(call, policy, JsonElement.Parse(StockPolicies.All[name]));
-        return policy;
-    }
-
-    private static IdentityRow New(IamCall call, string name)
-    {
-        IdentityRow policy = call.New(IdentityType.IdentityPolicy, "ANPA", name);
-        policy.Path = "/";
         return policy;
     }
 

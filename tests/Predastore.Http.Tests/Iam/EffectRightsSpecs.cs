@@ -173,7 +173,7 @@ public sealed partial class EffectRightsSpecs : IAsyncLifetime
         await Assert.ThrowsAsync<InvalidOperationException>(() => new Http.Iam.IamApi(_door.Door.Gate).RunAsync(
             caller, "Forgetful", new Dictionary<string, string>(), call =>
             {
-                call.Put(call.New(IdentityType.IdentityUser, "AIDA", "eve"));
+                call.Put(call.New(IdentityType.IdentityUser, "eve"));
                 return Task.FromResult<object?[]>([]);
             }, default));
 
