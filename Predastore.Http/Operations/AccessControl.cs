@@ -20,13 +20,12 @@ internal static class BucketAcl
         BucketRow bucket = await request.BucketAsync();
         WantedAccess wanted = await AccessBodies.ReadAsync(request, bucket.Owner);
         NewObjects.RequireLists(request, bucket, wanted);
-        var update = new UpdateBucket { Name = bucket.Name, BucketId = bucket.Id };
+        var update = new UpdateBucket();
         if (wanted.Grants is not null)
             update.Grants = wanted.Grants;
         else
             update.Acl = wanted.Canned;
-        CommandResult result = await request.Store.ExecuteAsync(new Command { UpdateBucket = update }, request.Cancel);
-        StoreResults.Require(result.Code, result.Message);
+        await SettingOperations.ExecuteAsync(request, bucket, update);
         await request.Empty(StatusCodes.Status200OK);
     }
 }

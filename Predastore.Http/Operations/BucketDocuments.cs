@@ -10,7 +10,11 @@ namespace Predastore.Http.Operations;
 /// </summary>
 internal static class BucketDocuments
 {
-    public static Task AccelerateAsync(S3Request request) => EmptyAsync(request, "AccelerateConfiguration");
+    public static async Task AccelerateAsync(S3Request request)
+    {
+        await request.BucketAsync();
+        await request.WriteAsync(xml => xml.Declaration().Root("AccelerateConfiguration").Close());
+    }
 
     public static async Task RequestPaymentAsync(S3Request request)
     {
@@ -58,11 +62,5 @@ internal static class BucketDocuments
         if (!isDefault)
             throw S3Error.NotImplemented.Because($"Setting ?{name} of a bucket is not implemented. Nothing was changed.");
         await request.Empty(StatusCodes.Status200OK);
-    }
-
-    private static async Task EmptyAsync(S3Request request, string root)
-    {
-        await request.BucketAsync();
-        await request.WriteAsync(xml => xml.Declaration().Root(root).Close());
     }
 }

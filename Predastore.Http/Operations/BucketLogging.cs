@@ -13,12 +13,7 @@ internal static class BucketLogging
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        if (!Access.Owns(request, bucket.Owner))
-        {
-            request.Denials.Write(request.RequestId,
-                $"Only the account that owns {bucket.Name} may configure its access logging.");
-            throw new S3Exception(S3Error.AccessDenied);
-        }
+        Access.RequireOwner(request, bucket, "access logging");
 
         var change = new SettingChange(await request.ReadDocumentAsync(S3Request.DocumentBytesMax), request.Store.FeatureLevel);
         if (LogTarget.Of(XmlNode.Parse(change.Body, LogTarget.Shape)) is { } target)

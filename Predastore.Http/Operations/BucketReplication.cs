@@ -20,7 +20,8 @@ internal static class BucketReplication
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();
-        ReplicationRights.RequireOwner(request, bucket);
+        // An administrator allows a remote to one account, and no policy lends that to another.
+        Access.RequireOwner(request, bucket, "replication");
         BucketSettings.Replication.RequireLevel(request.Store.FeatureLevel);
         byte[] body = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
         ReplicationDocument document = ReplicationDocument.Read(

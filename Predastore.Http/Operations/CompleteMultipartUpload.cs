@@ -64,12 +64,8 @@ internal static class CompleteMultipartUpload
                 .Element("Bucket", request.Bucket).Element("Key", request.Key).Element("ETag", ETags.Quote(result.Version.Etag));
 
             // The checksum is that of the plain bytes, so it is only for a caller who has their key.
-            if (!lacksKey && result.Version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
-            {
-                xml.Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, result.Version.Parts))
-                    .Element("ChecksumType", ChecksumNames.Name(checksum.Type));
-            }
-
+            if (!lacksKey)
+                xml.ObjectChecksum(result.Version);
             xml.Close();
         });
     }

@@ -22,15 +22,8 @@ internal static class CopyObject
         bool replace = Replaces(request, "x-amz-metadata-directive");
         bool replaceTags = Replaces(request, "x-amz-tagging-directive");
         ChecksumAlgorithm? algorithm = CopyChecksum.Asked(request);
-        VersionRow version = PutObject.NewVersion(request, bucket);
-        var put = new PutVersion
-        {
-            Bucket = bucket.Name,
-            BucketId = bucket.Id,
-            Origin = EventOrigins.IfWanted(request),
-            Version = version,
-            Preconditions = ObjectHeaders.WriteConditions(request),
-        };
+        PutVersion put = PutObject.NewPut(request, bucket);
+        VersionRow version = put.Version;
         await using IObjectReader source = await CopySources.OpenAsync(request);
         VersionRow from = source.Version.Version;
         if (!replaceTags)
@@ -83,13 +76,7 @@ internal static class CopyObject
         {
             xml.Declaration().Root("CopyObjectResult").Time("LastModified", result.Version.ModifiedMs)
                 .Element("ETag", ETags.Quote(result.Version.Etag));
-            if (result.Version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
-            {
-                xml.Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, result.Version.Parts))
-                    .Element("ChecksumType", ChecksumNames.Name(checksum.Type));
-            }
-
-            xml.Close();
+            xml.ObjectChecksum(result.Version).Close();
         });
     }
 

@@ -46,11 +46,8 @@ internal static class GetObjectAttributes
             xml.Declaration().Root("GetObjectAttributesResponse");
             if (wanted.Contains("ETag"))
                 xml.Element("ETag", version.Etag);
-            if (wanted.Contains("Checksum") && version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
-            {
-                xml.Open("Checksum").Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, version.Parts))
-                    .Element("ChecksumType", ChecksumNames.Name(checksum.Type)).Close();
-            }
+            if (wanted.Contains("Checksum") && version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone })
+                xml.Open("Checksum").ObjectChecksum(version).Close();
 
             if (wanted.Contains("ObjectParts") && version.Parts > 0)
                 WriteParts(xml, found, marker, limit);
@@ -71,9 +68,7 @@ internal static class GetObjectAttributes
         foreach (PartRow part in found.Parts.Select(part => part.Row))
         {
             xml.Open("Part").Element("PartNumber", part.Number).Element("Size", (long)part.Size);
-            if (part.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
-                xml.Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, 0));
-            xml.Close();
+            xml.PartChecksum(part.Checksum).Close();
         }
 
         xml.Close();

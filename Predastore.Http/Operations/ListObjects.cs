@@ -12,15 +12,13 @@ internal static class ListObjects
         await request.BucketAsync();
         var listing = new Listing(request);
         string marker = request.Query("marker") ?? "";
-        QueryResult page = await PageAsync(request, listing, marker);
+        QueryResult page = await listing.VersionsAsync(request, marker);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListBucketResult").Element("Name", request.Bucket)
                 .Element("Prefix", listing.Text(listing.Prefix)).Element("Marker", listing.Text(marker))
                 .Element("MaxKeys", listing.Limit);
-            if (listing.Delimiter.Length > 0)
-                xml.Element("Delimiter", listing.Text(listing.Delimiter));
-            listing.WriteEncoding(xml);
+            listing.WriteDelimiterAndEncoding(xml);
             xml.Element("IsTruncated", page.Truncated);
 
             // Send the marker if the last key of the page is not the place to continue from. Clients without a marker continue after that key, and a
@@ -39,16 +37,14 @@ internal static class ListObjects
         var listing = new Listing(request);
         string? token = request.Query("continuation-token");
         string? startAfter = request.Query("start-after");
-        QueryResult page = await PageAsync(request, listing, token is null ? startAfter ?? "" : Listing.FromToken(token));
+        QueryResult page = await listing.VersionsAsync(request, token is null ? startAfter ?? "" : Listing.FromToken(token));
         bool withOwner = string.Equals(request.Query("fetch-owner"), "true", StringComparison.OrdinalIgnoreCase);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListBucketResult").Element("Name", request.Bucket)
                 .Element("Prefix", listing.Text(listing.Prefix)).Element("MaxKeys", listing.Limit)
                 .Element("KeyCount", page.Entries.Count);
-            if (listing.Delimiter.Length > 0)
-                xml.Element("Delimiter", listing.Text(listing.Delimiter));
-            listing.WriteEncoding(xml);
+            listing.WriteDelimiterAndEncoding(xml);
             if (request.Target.Has("continuation-token"))
                 xml.Element("ContinuationToken", token ?? "");
             xml.Element("StartAfter", startAfter is null ? null : listing.Text(startAfter)).Element("IsTruncated", page.Truncated);
@@ -58,26 +54,6 @@ internal static class ListObjects
             listing.WritePrefixes(xml, page.Entries);
             xml.Close();
         });
-    }
-
-    private static async Task<QueryResult> PageAsync(S3Request request, Listing listing, string after)
-    {
-        QueryResult page = await request.Store.QueryAsync(
-            new Query
-            {
-                ListVersions = new ListVersions
-                {
-                    Bucket = request.Bucket,
-                    Prefix = listing.Prefix,
-                    Delimiter = listing.Delimiter,
-                    After = after,
-                    Limit = (uint)listing.Limit,
-                    Brief = !ListedMetadata.IsWanted(request),
-                },
-            },
-            request.Cancel);
-        Listing.Take(request, page);
-        return page;
     }
 }
 
@@ -92,31 +68,13 @@ internal static class ListObjectVersions
         string versionMarker = request.Query("version-id-marker") ?? "";
         if (versionMarker.Length > 0 && keyMarker.Length == 0)
             throw S3Error.InvalidArgument.With("ArgumentName", "version-id-marker", "A version-id marker cannot be specified without a key marker.");
-        QueryResult page = await request.Store.QueryAsync(
-            new Query
-            {
-                ListVersions = new ListVersions
-                {
-                    Bucket = request.Bucket,
-                    Prefix = listing.Prefix,
-                    Delimiter = listing.Delimiter,
-                    After = keyMarker,
-                    AfterVersion = versionMarker,
-                    Limit = (uint)listing.Limit,
-                    Brief = !ListedMetadata.IsWanted(request),
-                    AllVersions = true,
-                },
-            },
-            request.Cancel);
-        Listing.Take(request, page);
+        QueryResult page = await listing.VersionsAsync(request, keyMarker, versionMarker);
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListVersionsResult").Element("Name", request.Bucket)
                 .Element("Prefix", listing.Text(listing.Prefix)).Element("KeyMarker", listing.Text(keyMarker))
                 .Element("VersionIdMarker", versionMarker).Element("MaxKeys", listing.Limit);
-            if (listing.Delimiter.Length > 0)
-                xml.Element("Delimiter", listing.Text(listing.Delimiter));
-            listing.WriteEncoding(xml);
+            listing.WriteDelimiterAndEncoding(xml);
             xml.Element("IsTruncated", page.Truncated);
             if (page.Truncated)
                 xml.Element("NextKeyMarker", listing.Text(page.NextAfter)).Element("NextVersionIdMarker", page.NextAfterVersion);

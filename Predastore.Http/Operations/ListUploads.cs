@@ -16,20 +16,15 @@ internal static class ListParts
         BucketRow bucket = await request.BucketAsync();
         uint marker = Number(request, "part-number-marker", 0);
         uint limit = Math.Min(Number(request, "max-parts", PageMax), PageMax);
-        QueryResult page = await request.Store.QueryAsync(
-            new Query
-            {
-                ListParts = new Predastore.Actors.Metadata.ListParts
-                {
-                    Bucket = request.Bucket,
-                    Key = request.Key,
-                    UploadId = Multipart.UploadId(request),
-                    After = marker,
-                    Limit = limit,
-                },
-            },
-            request.Cancel);
-        Listing.Take(request, page);
+        var list = new Predastore.Actors.Metadata.ListParts
+        {
+            Bucket = request.Bucket,
+            Key = request.Key,
+            UploadId = Multipart.UploadId(request),
+            After = marker,
+            Limit = limit,
+        };
+        QueryResult page = await Listing.PageAsync(request, new Query { ListParts = list });
         BucketLifecycle.WriteAbort(request, bucket, page.Upload);
         await request.WriteAsync(xml =>
         {
@@ -48,9 +43,7 @@ internal static class ListParts
             {
                 xml.Open("Part").Element("PartNumber", part.Number).Time("LastModified", part.ModifiedMs)
                     .Element("ETag", ETags.Quote(part.Etag)).Element("Size", (long)part.Size);
-                if (part.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum)
-                    xml.Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, 0));
-                xml.Close();
+                xml.PartChecksum(part.Checksum).Close();
             }
 
             xml.Close();
@@ -74,22 +67,17 @@ internal static class ListMultipartUploads
 
         // Alone it means nothing.
         string uploadMarker = keyMarker.Length > 0 ? request.Query("upload-id-marker") ?? "" : "";
-        QueryResult page = await request.Store.QueryAsync(
-            new Query
-            {
-                ListUploads = new ListUploads
-                {
-                    Bucket = request.Bucket,
-                    Prefix = listing.Prefix,
-                    Delimiter = listing.Delimiter,
-                    After = keyMarker,
-                    AfterUpload = uploadMarker.Length > 0 ? Marker(uploadMarker) : ByteString.Empty,
-                    Limit = (uint)listing.Limit,
-                    Brief = true,
-                },
-            },
-            request.Cancel);
-        Listing.Take(request, page);
+        var list = new ListUploads
+        {
+            Bucket = request.Bucket,
+            Prefix = listing.Prefix,
+            Delimiter = listing.Delimiter,
+            After = keyMarker,
+            AfterUpload = uploadMarker.Length > 0 ? Marker(uploadMarker) : ByteString.Empty,
+            Limit = (uint)listing.Limit,
+            Brief = true,
+        };
+        QueryResult page = await Listing.PageAsync(request, new Query { ListUploads = list });
         await request.WriteAsync(xml =>
         {
             xml.Declaration().Root("ListMultipartUploadsResult").Element("Bucket", request.Bucket)
@@ -97,9 +85,7 @@ internal static class ListMultipartUploads
             (string nextKey, ByteString nextUpload) = Next(page);
             xml.Element("NextKeyMarker", listing.Text(nextKey)).Element("NextUploadIdMarker", Multipart.Text(nextUpload));
             xml.Element("Prefix", listing.Text(listing.Prefix));
-            if (listing.Delimiter.Length > 0)
-                xml.Element("Delimiter", listing.Text(listing.Delimiter));
-            listing.WriteEncoding(xml);
+            listing.WriteDelimiterAndEncoding(xml);
             xml.Element("MaxUploads", listing.Limit).Element("IsTruncated", page.Truncated);
             foreach (UploadRow upload in page.Entries.Where(entry => entry.CommonPrefix.Length == 0).Select(entry => entry.Upload))
             {

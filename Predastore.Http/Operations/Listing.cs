@@ -40,19 +40,40 @@ internal sealed class Listing
     /// <summary>What a page holds at most.</summary>
     public int Limit => Math.Min(Asked, PageMax);
 
-    /// <summary>Accepts the page of a listing, and charges its size.</summary>
+    /// <summary>Reads the page of a listing, and charges its size.</summary>
     /// <exception cref="S3Exception">The query was refused.</exception>
-    public static void Take(S3Request request, QueryResult page)
+    public static async Task<QueryResult> PageAsync(S3Request request, Query query)
     {
+        QueryResult page = await request.Store.QueryAsync(query, request.Cancel);
         StoreResults.Require(page.Code, page.Message);
         request.Memory?.NotePage(page.Entries.Sum(RowMemory.Of) + (page.Parts.Count * PartBytes));
+        return page;
+    }
+
+    /// <summary>Reads a page of objects, or of all versions if <paramref name="afterVersion"/> is not null.</summary>
+    public Task<QueryResult> VersionsAsync(S3Request request, string after, string? afterVersion = null)
+    {
+        var list = new ListVersions
+        {
+            Bucket = request.Bucket,
+            Prefix = Prefix,
+            Delimiter = Delimiter,
+            After = after,
+            AfterVersion = afterVersion ?? "",
+            Limit = (uint)Limit,
+            Brief = !ListedMetadata.IsWanted(request),
+            AllVersions = afterVersion is not null,
+        };
+        return PageAsync(request, new Query { ListVersions = list });
     }
 
     /// <summary>A key or a part of one, as the client wants it.</summary>
     public string Text(string key) => _encode ? PercentCoding.Encode(key, keepSlash: true) : key;
 
-    /// <summary>EncodingType, where it was asked for.</summary>
-    public void WriteEncoding(S3XmlWriter xml) => xml.Element("EncodingType", _encode ? "url" : null);
+    /// <summary>Delimiter and EncodingType, where they were asked for.</summary>
+    public void WriteDelimiterAndEncoding(S3XmlWriter xml)
+        => xml.Element("Delimiter", Delimiter.Length > 0 ? Text(Delimiter) : null)
+            .Element("EncodingType", _encode ? "url" : null);
 
     /// <summary>Common prefixes of a page.</summary>
     public void WritePrefixes(S3XmlWriter xml, IEnumerable<ListEntry> entries)

@@ -57,14 +57,7 @@ internal static class PutObject
     public static async Task<PutVersion> PrepareAsync(S3Request request, BucketRow bucket, BodyExpectations expected)
     {
         ChecksumChoice.Require(request, expected.Algorithm);
-        var put = new PutVersion
-        {
-            Bucket = bucket.Name,
-            BucketId = bucket.Id,
-            Origin = EventOrigins.IfWanted(request),
-            Version = NewVersion(request, bucket),
-            Preconditions = ObjectHeaders.WriteConditions(request),
-        };
+        PutVersion put = NewPut(request, bucket);
         await request.Gate.RequireWritableSiteAsync(request.Cancel);
         await RefuseEarlyAsync(request, put.Preconditions);
         return put;
@@ -108,6 +101,16 @@ internal static class PutObject
         return version;
     }
 
+    /// <summary>The command that stores the new version of an upload or a copy.</summary>
+    public static PutVersion NewPut(S3Request request, BucketRow bucket) => new()
+    {
+        Bucket = bucket.Name,
+        BucketId = bucket.Id,
+        Origin = EventOrigins.IfWanted(request),
+        Version = NewVersion(request, bucket),
+        Preconditions = ObjectHeaders.WriteConditions(request),
+    };
+
     private static async Task RequireRoomAsync(S3Request request, BucketRow bucket, long size)
     {
         var check = new CheckQuota { BucketId = bucket.Id, Key = request.Key, Size = (ulong)size };
@@ -123,9 +126,7 @@ internal static class PutObject
         QueryResult current = await request.Store.QueryAsync(
             new Query { GetVersion = new GetVersion { Bucket = request.Bucket, Key = request.Key } }, request.Cancel);
         bool exists = current.Code == ResultCode.ResultOk;
-        if (conditions.IfNoneMatchAny && exists)
-            throw S3Error.PreconditionFailed.With("Condition", "If-None-Match");
-        if (exists && conditions.IfNoneMatch.Contains(current.Version.Etag))
+        if (exists && (conditions.IfNoneMatchAny || conditions.IfNoneMatch.Contains(current.Version.Etag)))
             throw S3Error.PreconditionFailed.With("Condition", "If-None-Match");
         if (conditions.IfMatch.Count == 0)
             return;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Protocol;
 
@@ -32,9 +33,9 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
     {
         _open.Push(name);
         Raw("<"u8);
-        Name(name);
+        Encode(name);
         Raw(" xmlns=\""u8);
-        Name(xmlns);
+        Encode(xmlns);
         Raw("\">"u8);
         return this;
     }
@@ -44,7 +45,7 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
     {
         _open.Push(name);
         Raw("<"u8);
-        Name(name);
+        Encode(name);
         Raw(">"u8);
         return this;
     }
@@ -54,7 +55,7 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
     {
         _open.Push("Grantee");
         Raw("<Grantee xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\" xsi:type=\""u8);
-        Name(type);
+        Encode(type);
         Raw("\">"u8);
         return this;
     }
@@ -63,25 +64,13 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
     public S3XmlWriter Close()
     {
         Raw("</"u8);
-        Name(_open.Pop());
+        Encode(_open.Pop());
         Raw(">"u8);
         return this;
     }
 
     /// <summary>An element with text. Null text leaves it out.</summary>
-    public S3XmlWriter Element(string name, string? text)
-    {
-        if (text is null)
-            return this;
-        Raw("<"u8);
-        Name(name);
-        Raw(">"u8);
-        Text(text);
-        Raw("</"u8);
-        Name(name);
-        Raw(">"u8);
-        return this;
-    }
+    public S3XmlWriter Element(string name, string? text) => text is null ? this : Open(name).Text(text).Close();
 
     /// <summary>An element with a number.</summary>
     public S3XmlWriter Element(string name, long value) => Element(name, value.ToString(CultureInfo.InvariantCulture));
@@ -91,6 +80,18 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
 
     /// <summary>An element with a time, in milliseconds precision as S3 writes it.</summary>
     public S3XmlWriter Time(string name, long unixMs) => Element(name, HttpDate.FormatIso(unixMs));
+
+    /// <summary>The checksum of a part, if it has one.</summary>
+    public S3XmlWriter PartChecksum(Checksum? checksum) => checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone }
+        ? Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, 0))
+        : this;
+
+    /// <summary>The checksum of a version and its type, if it has one.</summary>
+    public S3XmlWriter ObjectChecksum(VersionRow version)
+        => version.Checksum is { Algorithm: not ChecksumAlgorithm.ChecksumNone } checksum
+            ? Element(ChecksumNames.Element(checksum.Algorithm), ChecksumNames.Text(checksum, version.Parts))
+                .Element("ChecksumType", ChecksumNames.Name(checksum.Type))
+            : this;
 
     /// <summary>A space before the root: keeps a connection alive while the answer is being made.</summary>
     public S3XmlWriter Space()
@@ -133,8 +134,6 @@ public sealed class S3XmlWriter(IBufferWriter<byte> output, bool begun = false)
         if (!text.IsEmpty)
             _ = Encoding.UTF8.GetBytes(text, output);
     }
-
-    private void Name(string name) => Encode(name);
 
     private void Raw(ReadOnlySpan<byte> bytes) => output.Write(bytes);
 }

@@ -178,6 +178,16 @@ internal static class Access
     /// <summary>True if the caller is this account, and not nobody.</summary>
     public static bool Owns(S3Request request, string owner) => request.CallerId.Length > 0 && request.CallerId == owner;
 
+    /// <summary>Refuses another account a <paramref name="setting"/> that sends data out of the bucket.</summary>
+    /// <exception cref="S3Exception">AccessDenied.</exception>
+    public static void RequireOwner(S3Request request, BucketRow bucket, string setting)
+    {
+        if (Owns(request, bucket.Owner))
+            return;
+        request.Denials.Write(request.RequestId, $"Only the account that owns {bucket.Name} may configure its {setting}.");
+        throw new S3Exception(S3Error.AccessDenied);
+    }
+
     /// <summary>True if the new bucket is to have object lock.</summary>
     public static bool AsksForLock(S3Request request)
         => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);

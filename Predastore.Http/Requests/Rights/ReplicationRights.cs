@@ -11,16 +11,6 @@ internal static class ReplicationRights
     // A policy that allows s3:* and denies these must keep the objects in, although it does not name replication.
     private static readonly string[] Reads = ["s3:GetObject", "s3:GetObjectVersion"];
 
-    /// <summary>An administrator allows a remote to one account, and no policy lends that to another.</summary>
-    /// <exception cref="S3Exception">AccessDenied.</exception>
-    public static void RequireOwner(S3Request request, BucketRow bucket)
-    {
-        if (Access.Owns(request, bucket.Owner))
-            return;
-        request.Denials.Write(request.RequestId, $"Only the account that owns {bucket.Name} may configure its replication.");
-        throw new S3Exception(S3Error.AccessDenied);
-    }
-
     /// <summary>Denies unless the caller may copy out every key that begins with the prefix.</summary>
     /// <exception cref="S3Exception">AccessDenied.</exception>
     public static void RequirePrefix(S3Request request, BucketRow bucket, string prefix)
