@@ -106,11 +106,5 @@ public static class ClusterHealth
     internal static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(
         ring.ShardsPerZone ?? int.MaxValue, zone.CountBy(disk => disk.Node).Sum(node => Math.Min(ring.ShardsPerNode ?? int.MaxValue, node.Value))));
 
-    private static int Rank(string word)
-    {
-        for (int i = 0; i < Words.Count; i++)
-            if (Words[i] == word)
-                return i;
-        return Words.Count;
-    }
+    private static int Rank(string word) => Words.TakeWhile(known => known != word).Count();
 }

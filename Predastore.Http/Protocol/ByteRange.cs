@@ -78,13 +78,7 @@ public readonly record struct ByteRange(long? First, long? Last, long? Suffix)
     private static bool TryNumber(ReadOnlySpan<char> text, out long value)
     {
         value = 0;
-        foreach (char c in text)
-        {
-            if (!char.IsAsciiDigit(c))
-                return false;
-        }
-
-        if (text.IsEmpty)
+        if (text.IsEmpty || text.ContainsAnyExceptInRange('0', '9'))
             return false;
         // A number too large for any object means "to the end".
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out value))

@@ -17,10 +17,5 @@ public static class ETags
 
     /// <summary>The bare tags of an If-Match or If-None-Match list; "*" stands for itself.</summary>
     public static List<string> ParseList(string header)
-    {
-        var tags = new List<string>();
-        foreach (string item in header.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-            tags.Add(Bare(item));
-        return tags;
-    }
+        => [.. header.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(Bare)];
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Predastore.Http.Protocol;
 
@@ -8,8 +9,6 @@ namespace Predastore.Http.Protocol;
 /// </summary>
 public static class HeaderText
 {
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>Refuses control characters: a line end would begin a header of the client's choice.</summary>
     /// <exception cref="S3Exception">InvalidArgument.</exception>
     public static void Check(string name, string value)
@@ -30,13 +29,7 @@ public static class HeaderText
     {
         if (Ascii.IsValid(value) || value.AsSpan().IndexOfAnyExceptInRange('\0', '\xFF') >= 0)
             return value;
-        try
-        {
-            return StrictUtf8.GetString(Encoding.Latin1.GetBytes(value));
-        }
-        catch (DecoderFallbackException)
-        {
-            return value;
-        }
+        byte[] bytes = Encoding.Latin1.GetBytes(value);
+        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : value;
     }
 }

@@ -31,11 +31,9 @@ public static class HttpDate
     /// <summary>Reads any HTTP date. False for everything else: a condition with a broken date is ignored.</summary>
     public static bool TryParse(string? text, out long unixMs)
     {
-        unixMs = 0;
         const DateTimeStyles styles = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal | DateTimeStyles.AllowWhiteSpaces;
-        if (!DateTimeOffset.TryParseExact(text, HttpForms, CultureInfo.InvariantCulture, styles, out DateTimeOffset time)
-            && !TryParseIsoTime(text, out time))
-            return false;
+        if (!DateTimeOffset.TryParseExact(text, HttpForms, CultureInfo.InvariantCulture, styles, out DateTimeOffset time))
+            return TryParseIso(text, out unixMs);
         unixMs = time.ToUnixTimeMilliseconds();
         return true;
     }
@@ -43,14 +41,7 @@ public static class HttpDate
     /// <summary>Reads ISO 8601 with any number of fraction digits: clients send nanoseconds.</summary>
     public static bool TryParseIso(string? text, out long unixMs)
     {
-        bool parsed = TryParseIsoTime(text, out DateTimeOffset time);
-        unixMs = parsed ? time.ToUnixTimeMilliseconds() : 0;
-        return parsed;
-    }
-
-    private static bool TryParseIsoTime(string? text, out DateTimeOffset time)
-    {
-        time = default;
+        unixMs = 0;
         if (text is null || text.Length > 64)
             return false;
         int dot = text.IndexOf('.');
@@ -63,7 +54,9 @@ public static class HttpDate
                 text = string.Concat(text.AsSpan(0, dot + 8), text.AsSpan(end));
         }
 
-        return DateTimeOffset.TryParseExact(text, IsoForms, CultureInfo.InvariantCulture,
-            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out time);
+        bool parsed = DateTimeOffset.TryParseExact(text, IsoForms, CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal, out DateTimeOffset time);
+        unixMs = parsed ? time.ToUnixTimeMilliseconds() : 0;
+        return parsed;
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Predastore.Http.Protocol;
 
@@ -10,8 +11,6 @@ public static class PercentCoding
 
     private static readonly SearchValues<char> Unreserved =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~");
-
-    private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Encodes text as UTF-8; <paramref name="keepSlash"/> leaves '/' as it is.</summary>
     public static string Encode(string text, bool keepSlash)
@@ -69,15 +68,10 @@ public static class PercentCoding
             }
         }
 
-        try
-        {
-            decoded = StrictUtf8.GetString(bytes, 0, length);
-            return true;
-        }
-        catch (DecoderFallbackException)
-        {
+        if (!Utf8.IsValid(bytes.AsSpan(0, length)))
             return false;
-        }
+        decoded = Encoding.UTF8.GetString(bytes, 0, length);
+        return true;
     }
 
     /// <summary>

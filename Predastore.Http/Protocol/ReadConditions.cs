@@ -46,14 +46,5 @@ public readonly record struct ReadConditions(string? IfMatch, string? IfNoneMatc
         return HttpDate.TryParse(ifRange, out long since) ? modifiedMs / 1000 <= since / 1000 : ETags.Bare(ifRange) == etag;
     }
 
-    private static bool Matches(string header, string etag)
-    {
-        foreach (string tag in ETags.ParseList(header))
-        {
-            if (tag == "*" || tag == etag)
-                return true;
-        }
-
-        return false;
-    }
+    private static bool Matches(string header, string etag) => ETags.ParseList(header).Exists(tag => tag == "*" || tag == etag);
 }

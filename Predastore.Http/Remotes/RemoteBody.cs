@@ -1,4 +1,5 @@
 using Predastore.Actors.Remotes;
+using Predastore.Shards;
 
 namespace Predastore.Http.Remotes;
 
@@ -10,23 +11,13 @@ namespace Predastore.Http.Remotes;
 /// <param name="resume">Requests the bytes that follow the given number of bytes.</param>
 internal sealed class RemoteBody(
     RemoteConnection connection, RemoteResponse response, long length,
-    Func<long, CancellationToken, Task<RemoteResponse>> resume) : Stream
+    Func<long, CancellationToken, Task<RemoteResponse>> resume) : ForwardStream
 {
     private const int ConnectionBroken = -1;
 
     private RemoteResponse _response = response;
     private Stream? _stream;
     private long _position;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => length;
-
-    public override long Position { get => _position; set => throw new NotSupportedException(); }
 
     private bool HasNoLength => _response["Content-Length"] is null;
 
@@ -60,21 +51,6 @@ internal sealed class RemoteBody(
             (_response, _stream) = (await resume(_position, cancellationToken), null);
         }
     }
-
-    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken)
-        => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush()
-    {
-    }
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -133,11 +133,7 @@ public sealed partial class RemoteStore : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        _currentOnly?.Dispose();
-        Connection.Dispose();
-    }
+    public void Dispose() => Connection.Dispose();
 
     internal static bool IsBadName(RemoteResponse response)
         => response.Code is "XMinioInvalidObjectName" or "XMinioInvalidResourceName" or "KeyTooLongError";

@@ -36,10 +36,7 @@ internal sealed class KeptBody(Stream inner, int length) : ForwardStream
             _unread = own.Memory;
         }
 
-        int count = Math.Min(buffer.Length, _unread.Length);
-        _unread[..count].CopyTo(buffer);
-        _unread = _unread[count..];
-        return count;
+        return Take(ref _unread, buffer);
     }
 
     /// <summary>Reads the rest, and returns a copy of the whole body.</summary>

@@ -15,15 +15,8 @@ internal sealed class IncidentViews(
 
     private static readonly TimeSpan Recent = TimeSpan.FromMinutes(1);
 
-    public static bool IsKind(string text) => text is Deleted or Overwritten or Updated or Renamed;
-
-    public static string KindOf(PastCause cause) => cause switch
-    {
-        PastCause.Deleted or PastCause.Expired or PastCause.DeleteMarker => Deleted,
-        PastCause.Overwritten or PastCause.NewVersion => Overwritten,
-        PastCause.Renamed => Renamed,
-        _ => Updated,
-    };
+    public static string KindOf(PastCause cause)
+        => RewindInput.Kinds.FirstOrDefault(kind => kind.Value.Contains(cause)).Key ?? Updated;
 
     public RewindIncident Of(BurstSplitter of, Burst burst, bool isCounted)
     {

@@ -102,7 +102,7 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
     // A change number also tells apart the buckets that had one name.
     private async Task<Anchor> FindAsync(RewindBucket[] buckets, string id, CancellationToken cancel)
     {
-        if (id.Split('-') is not [var kind, var number] || !IncidentViews.IsKind(kind)
+        if (id.Split('-') is not [var kind, var number] || !RewindInput.Kinds.ContainsKey(kind)
             || !ulong.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out ulong change))
             throw RewindInput.Invalid($"'{id}' is not an incident ID like deleted-4711. 's3d admin rewind log' shows the IDs.");
         foreach (RewindBucket bucket in buckets.Where(bucket => bucket.Row.Rows > 0))
