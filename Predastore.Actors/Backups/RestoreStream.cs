@@ -55,10 +55,7 @@ internal sealed class RestoreStream(ReadOnlyMemory<byte> first, TimeProvider tim
                 throw new InvalidDataException("its data ended prematurely");
         }
 
-        int count = Math.Min(buffer.Length, _left.Length);
-        _left[..count].CopyTo(buffer);
-        _left = _left[count..];
-        return count;
+        return Take(ref _left, buffer);
     }
 
     public async Task<T> ReadAsync<T>(MessageParser<T> parser, CancellationToken cancel)

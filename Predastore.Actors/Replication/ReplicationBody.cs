@@ -30,9 +30,8 @@ internal sealed class ReplicationBody(Stream bytes, Func<long, CancellationToken
 
         if (_trailer is not { } remaining)
             return 0;
-        int count = Math.Min(buffer.Length, remaining.Length);
-        remaining[..count].CopyTo(buffer);
-        _trailer = remaining[count..];
+        int count = Take(ref remaining, buffer);
+        _trailer = remaining;
         return count;
     }
 }

@@ -4,21 +4,11 @@ namespace Predastore.Shards.Protocol;
 /// The payload of a message as a write-only stream. Small writes gather; nothing is complete before <see cref="CompleteAsync"/>.
 /// Writing is asynchronous only.
 /// </summary>
-internal sealed class FrameOutput(FrameWriter writer) : Stream
+internal sealed class FrameOutput(FrameWriter writer) : SequentialStream
 {
     public override bool CanRead => false;
 
-    public override bool CanSeek => false;
-
     public override bool CanWrite => true;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -42,10 +32,4 @@ internal sealed class FrameOutput(FrameWriter writer) : Stream
     public override void Flush() => throw new NotSupportedException("flush asynchronously");
 
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("write asynchronously");
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

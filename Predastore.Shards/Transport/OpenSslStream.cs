@@ -6,7 +6,7 @@ namespace Predastore.Shards.Transport;
 /// Connects an <see cref="OpenSslSession"/> to a socket. A read decrypts all received records that fit, on the caller's thread.
 /// Written bytes may wait for the next flush. It owns the session, but not the socket. One reader and one writer at a time.
 /// </summary>
-public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, SocketGatherer output) : Stream
+public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, SocketGatherer output) : SequentialStream
 {
     private const int RecordBytes = 16 << 10, RecordOverheadBytes = 96;
 
@@ -18,15 +18,6 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
 
     /// <inheritdoc/>
     public override bool CanWrite => true;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
-    public override long Length => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <summary>Runs the handshake.</summary>
     /// <exception cref="System.Security.Authentication.AuthenticationException">One end refuses the other.</exception>
@@ -89,19 +80,7 @@ public sealed class OpenSslStream(OpenSslSession session, IReceiveBuffer input, 
     public override Task FlushAsync(CancellationToken cancellationToken) => output.FlushAsync(cancellationToken).AsTask();
 
     /// <inheritdoc/>
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
     public override void Flush() => FlushAsync(CancellationToken.None).GetAwaiter().GetResult();
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     /// <summary>Runs the handshake on this thread. <paramref name="receive"/> is a blocking receive of the input.</summary>
     internal TlsAgreement Handshake(Func<bool> receive)
