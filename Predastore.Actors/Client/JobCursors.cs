@@ -24,8 +24,7 @@ internal sealed class JobCursors(IMetadata metadata, Func<uint> level, TimeProvi
         if (level() < Feature.JobCursors)
             return;
         var command = new Command { SetJobCursor = new SetJobCursor { Name = name, Cursor = cursor } };
-        (command.FeatureLevel, command.TimeMs) = (CommandLevel.Of(command), time.GetUtcNow().ToUnixTimeMilliseconds());
-        CommandResult result = await metadata.ProposeAsync(command, Timeout, cancel).ConfigureAwait(false);
+        CommandResult result = await metadata.ProposeAsync(command.WithLevelAndTime(time), Timeout, cancel).ConfigureAwait(false);
         if (result.Code != ResultCode.ResultOk)
             throw new StoreException(StoreFailure.Unavailable, $"The cursor {name} was not stored: {result.Message}.");
     }

@@ -77,10 +77,7 @@ internal sealed record MaintenanceParts(
 
     /// <summary>Proposes a command that needs no write session, because it does no harm if it is applied twice.</summary>
     public Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
-    {
-        (command.FeatureLevel, command.TimeMs) = (CommandLevel.Of(command), Time.GetUtcNow().ToUnixTimeMilliseconds());
-        return Metadata.ProposeAsync(command, QueryTimeout, cancel);
-    }
+        => Metadata.ProposeAsync(command.WithLevelAndTime(Time), QueryTimeout, cancel);
 
     /// <summary>Queues shards of a row for heal where it has them. False if it does not name them there any more.</summary>
     public async Task<bool> QueueAsync(DataRow row, IEnumerable<uint> shards, string reason, CancellationToken cancel)

@@ -95,9 +95,5 @@ internal sealed class MasterKeyWork(IMetadata metadata, MasterKeys masters, int 
             .PagesAsync(next => metadata.QueryAsync(next, Timeout, cancel));
 
     private Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        command.TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        return metadata.ProposeAsync(command, Timeout, cancel);
-    }
+        => metadata.ProposeAsync(command.WithLevelAndTime(time), Timeout, cancel);
 }

@@ -174,9 +174,5 @@ public sealed class StorageAdmin(IMetadata metadata, TimeProvider time)
     }
 
     private Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
-    {
-        command.FeatureLevel = CommandLevel.Of(command);
-        command.TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        return metadata.ProposeAsync(command, Timeout, cancel);
-    }
+        => metadata.ProposeAsync(command.WithLevelAndTime(time), Timeout, cancel);
 }

@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Metadata;
 
-/// <content>Where the versions of a command come from.</content>
+/// <content>Where the versions of a command come from, and the header of a command without a write session.</content>
 public sealed partial class Command
 {
     /// <summary>The header of the replication request that this command carries out; null for none.</summary>
@@ -16,4 +16,11 @@ public sealed partial class Command
         { ChangeRewind: { Restore: not null } or { HasAdvance: true } } => VersionAudit.Restore,
         _ => null,
     };
+
+    /// <summary>Sets the feature level and the time of a command that needs no write session, and returns the command.</summary>
+    internal Command WithLevelAndTime(TimeProvider time)
+    {
+        (FeatureLevel, TimeMs) = (CommandLevel.Of(this), time.GetUtcNow().ToUnixTimeMilliseconds());
+        return this;
+    }
 }

@@ -68,9 +68,8 @@ internal sealed class MetadataCopyHistory(MetadataCopyServices services)
         string reason = $"the metadata copy on disk {copy.Disk.Disk.Id} has changes that the running metadata lacks";
         foreach (Command command in SafetyHolds.AfterRollback(reason, now.Cluster.FeatureLevel, now.Counters.Origin))
         {
-            command.FeatureLevel = CommandLevel.Of(command);
-            command.TimeMs = services.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            CommandResult result = await services.Metadata.ProposeAsync(command, Timeout, cancel).ConfigureAwait(false);
+            CommandResult result = await services.Metadata.ProposeAsync(command.WithLevelAndTime(services.Time), Timeout, cancel)
+                .ConfigureAwait(false);
             if (result.Code != ResultCode.ResultOk)
                 throw new InvalidOperationException($"{reason}, and the rollback was not recorded: {result.Message}");
         }

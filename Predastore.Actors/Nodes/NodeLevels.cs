@@ -55,9 +55,7 @@ public sealed class NodeLevels
                     RewindSeconds = level == Feature.Rewind ? rewindSeconds : 0,
                     Compresses = isNew && level == Feature.Compression,
                 },
-                TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
-            };
-            command.FeatureLevel = CommandLevel.Of(command);
+            }.WithLevelAndTime(TimeProvider.System);
             CommandResult result = await _metadata.ProposeAsync(command, RaiseTimeout, cancel).ConfigureAwait(false);
             // The level never falls, so another node has gone further meanwhile.
             if (result.Code == ResultCode.ResultConflict)

@@ -47,9 +47,7 @@ public sealed class NodeMasterKeys
         var command = new Command
         {
             UseMasterKey = new UseMasterKey { Current = RowOf(_masters.Current), Next = RowOf(next) },
-            TimeMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
-        };
-        command.FeatureLevel = CommandLevel.Of(command);
+        }.WithLevelAndTime(TimeProvider.System);
         CommandResult result = await _objects.Metadata.ProposeAsync(command, MasterKeyTimeout, cancel).ConfigureAwait(false);
         if (result.Code != ResultCode.ResultOk)
             throw new StoreException(StoreFailure.Unavailable, $"The master key was not changed: {result.Message}. Try again in a few seconds.");

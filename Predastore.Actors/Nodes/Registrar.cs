@@ -118,8 +118,7 @@ internal sealed class Registrar(
         Command command, string what, Func<string, string> adviceFor, CancellationToken cancel)
     {
         SayRange(command);
-        command.FeatureLevel = CommandLevel.Of(command);
-        command.TimeMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        command.WithLevelAndTime(_time);
         for (int attempt = 0; ; attempt++)
         {
             // If the folder is an old copy, the group ignores this replica, so it never applies the command that refuses it. Ask other nodes as well.

@@ -34,8 +34,5 @@ internal sealed class ReplicaRows(IRaftGroup group, MetadataMachine machine, IMe
     }
 
     public Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
-    {
-        (command.FeatureLevel, command.TimeMs) = (CommandLevel.Of(command), TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds());
-        return metadata.ProposeAsync(command, Timeout, cancel);
-    }
+        => metadata.ProposeAsync(command.WithLevelAndTime(TimeProvider.System), Timeout, cancel);
 }
