@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tracing;
 using Predastore.Shards;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Client;
 
@@ -86,8 +87,7 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
     // small disk that way, and delay all other commands.
     private async Task<CommandResult> RunInTurnAsync(Command command, CancellationToken cancel)
     {
-        using var timeout = new CancellationTokenSource(TurnTimeout, time);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        using var limit = new Deadline(TurnTimeout, time, cancel);
         try
         {
             await _largeSettingTurn.WaitAsync(limit.Token).ConfigureAwait(false);

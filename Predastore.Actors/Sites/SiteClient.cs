@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Sites;
 
@@ -41,8 +42,7 @@ internal static class SiteClient
         foreach (Setting setting in call.Settings?.Items ?? [])
             call.From.Level = Math.Max(call.From.Level, setting.Level);
         bool isShort = call is { CallCase: SiteCall.CallOneofCase.None } or { Settings.Items.Count: 0 };
-        using var timeout = new CancellationTokenSource(isShort ? ShortTimeout : LongTimeout, context.Time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancel, timeout.Token);
+        using var linked = new Deadline(isShort ? ShortTimeout : LongTimeout, context.Time, cancel);
         ReplicationResponse response;
         try
         {

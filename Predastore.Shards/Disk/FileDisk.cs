@@ -44,30 +44,10 @@ public sealed class FileDisk : IDisk
     });
 
     /// <inheritdoc/>
-    public void DeleteFile(string path) => Typed(() =>
-    {
-        try
-        {
-            File.Delete(path);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            // What is missing is deleted.
-        }
-    });
+    public void DeleteFile(string path) => Delete(() => File.Delete(path));
 
     /// <inheritdoc/>
-    public void DeleteDirectory(string path) => Typed(() =>
-    {
-        try
-        {
-            Directory.Delete(path, recursive: true);
-        }
-        catch (DirectoryNotFoundException)
-        {
-            // What is missing is deleted.
-        }
-    });
+    public void DeleteDirectory(string path) => Delete(() => Directory.Delete(path, recursive: true));
 
     /// <inheritdoc/>
     public void Rename(string from, string to) => Typed(() =>
@@ -110,6 +90,18 @@ public sealed class FileDisk : IDisk
 
     /// <inheritdoc/>
     public ulong? StampOf(string path) => FileStamp.Of(path);
+
+    private static void Delete(Action delete) => Typed(() =>
+    {
+        try
+        {
+            delete();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // What is missing is deleted.
+        }
+    });
 
     // Callers handle only IOException, so report a missing permission as one.
     private static void Typed(Action action)

@@ -40,8 +40,7 @@ public sealed partial class ShardServer
     private async Task DrainAsync(ServerExchange exchange, CancellationToken cancel)
     {
         if (exchange.Reader.Ended) return;
-        using var limit = new CancellationTokenSource(_options.DrainTimeout, _options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        using var limit = new Deadline(_options.DrainTimeout, _options.Time, cancel);
         byte[] waste = new byte[16 << 10];
         long left = ProtocolLimits.DrainBytesMax;
         try
@@ -50,15 +49,15 @@ public sealed partial class ShardServer
             {
                 if (exchange.Reader.Faulted)
                 {
-                    int raw = await exchange.Stream.ReadAsync(waste, either.Token).ConfigureAwait(false);
+                    int raw = await exchange.Stream.ReadAsync(waste, limit.Token).ConfigureAwait(false);
                     if (raw == 0) break;
                     left -= raw;
                     continue;
                 }
-                int read = await exchange.Reader.ReadBodyAsync(waste, either.Token).ConfigureAwait(false);
+                int read = await exchange.Reader.ReadBodyAsync(waste, limit.Token).ConfigureAwait(false);
                 left -= read;
                 if (read > 0) continue;
-                await exchange.Reader.NextAsync(either.Token).ConfigureAwait(false);
+                await exchange.Reader.NextAsync(limit.Token).ConfigureAwait(false);
                 left -= FrameHeader.Size;
             }
         }

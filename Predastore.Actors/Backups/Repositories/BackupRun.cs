@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
+using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Backups.Repositories;
 
@@ -164,8 +165,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             return false;
         if (!await Repository.IsAtAsync(_files, cancel).ConfigureAwait(false))
             throw new RepositoryException($"{_files.Name} vanished during the backup; mount its disk, and run the backup again");
-        using var limit = new CancellationTokenSource(RepositoryPrune.ClaimAgeMax / 2, backup.Time);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        using var ending = new Deadline(RepositoryPrune.ClaimAgeMax / 2, backup.Time, cancel);
         try
         {
             await _repository.MarkAsync(RepositoryNames.Claims + _name, ending.Token).ConfigureAwait(false);

@@ -15,8 +15,6 @@ internal static class LaneOrder
 {
     private const int Lanes = 64;
 
-    private static readonly Comparer<byte[]> ByBytes = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
-
     /// <summary>Bytes that sort as the rows do. They begin with the rest of the id, after twelve bits that are zero.</summary>
     public static byte[] KeyOf(ReadOnlySpan<byte> dataId) => [0, (byte)(dataId[1] & 0x0F), .. dataId[2..], (byte)LaneOf(dataId)];
 
@@ -25,7 +23,7 @@ internal static class LaneOrder
     {
         byte[] end = KeySchema.PartitionEnd(KeySchema.DataTable, partition);
         List<IKvCursor> cursors = [view.CursorBefore(end)];
-        var heads = new PriorityQueue<(IKvCursor Cursor, int Lane), byte[]>(ByBytes);
+        var heads = new PriorityQueue<(IKvCursor Cursor, int Lane), byte[]>(ByteOrder.Instance);
         try
         {
             // Only a lane with rows gets a cursor of its own, because most partitions of a small store are nearly empty.
