@@ -36,9 +36,6 @@ public sealed class ManifestTable
     /// <summary>Every registered message type.</summary>
     public IReadOnlyCollection<Type> Types => _byType.Keys;
 
-    /// <summary>Every registered manifest, sorted.</summary>
-    public IReadOnlyList<string> Manifests => [.. _byManifest.Keys.Order(StringComparer.Ordinal)];
-
     internal WireEntry? Find(string manifest) => _byManifest.GetValueOrDefault(manifest);
 
     internal WireEntry? Find(Type type) => _byType.GetValueOrDefault(type);

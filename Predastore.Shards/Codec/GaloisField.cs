@@ -13,9 +13,6 @@ public static class GaloisField
     private static readonly byte[] ExpTable = BuildExp();
     private static readonly byte[] LogTable = BuildLog();
 
-    /// <summary>Sum, which in this field is also the difference.</summary>
-    public static byte Add(byte a, byte b) => (byte)(a ^ b);
-
     /// <summary>Product.</summary>
     public static byte Multiply(byte a, byte b) => a == 0 || b == 0 ? (byte)0 : ExpTable[LogTable[a] + LogTable[b]];
 
@@ -37,22 +34,6 @@ public static class GaloisField
         ArgumentOutOfRangeException.ThrowIfNegative(n);
         if (n == 0) return 1;
         return a == 0 ? (byte)0 : ExpTable[(int)((long)LogTable[a] * n % Order)];
-    }
-
-    /// <summary>2 to the power n, for 0 &lt;= n &lt; 255.</summary>
-    public static byte Exp(int n)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative(n);
-        ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(n, Order);
-        return ExpTable[n];
-    }
-
-    /// <summary>The n in [0, 255) with 2^n = a.</summary>
-    /// <exception cref="ArgumentOutOfRangeException"><paramref name="a"/> is 0, which has no logarithm.</exception>
-    public static byte Log(byte a)
-    {
-        ArgumentOutOfRangeException.ThrowIfZero(a);
-        return LogTable[a];
     }
 
     private static byte[] BuildExp()

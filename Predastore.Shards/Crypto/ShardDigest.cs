@@ -13,14 +13,6 @@ public sealed class ShardDigest : IDisposable
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
-    /// <summary>Adds the tag of the next fragment.</summary>
-    /// <exception cref="ArgumentException">Not 16 bytes.</exception>
-    public void AppendTag(ReadOnlySpan<byte> tag)
-    {
-        if (tag.Length != FragmentLayout.TagBytes) throw new ArgumentException("A tag has 16 bytes.", nameof(tag));
-        _hash.AppendData(tag);
-    }
-
     /// <summary>Adds the tags of whole consecutive fragments, as <see cref="FragmentSealer.SealShardRun"/> makes them.</summary>
     /// <exception cref="ArgumentException">The bytes end inside a fragment.</exception>
     public void AppendFragments(ReadOnlySpan<byte> sealedBytes)

@@ -61,9 +61,6 @@ public sealed class MetadataMachine : IStateMachine
     /// <summary>What was applied, in brief; null while the machine is closed.</summary>
     public MetadataNews? News => _current.News;
 
-    /// <summary>True if the last open found a damaged database and began an empty one.</summary>
-    public bool WasDamaged => Damage is not null;
-
     /// <inheritdoc/>
     public string? Damage { get; private set; }
 

@@ -35,7 +35,7 @@ public sealed class DamageSpecs : BenchSpecs
         List<string> told = [];
         machine.Damaged += told.Add;
         machine.Open("");
-        Assert.False(machine.WasDamaged);
+        Assert.Null(machine.Damage);
         Assert.Equal(log[^1].Position, machine.Applied);
 
         Assert.Equal(KvFailure.Damaged, Assert.Throws<KvException>(() => ReadAll(machine)).Failure);
@@ -43,7 +43,7 @@ public sealed class DamageSpecs : BenchSpecs
         Assert.Contains("state-0", Assert.Single(told), StringComparison.Ordinal);
 
         machine.Open("");
-        Assert.True(machine.WasDamaged);
+        Assert.NotNull(machine.Damage);
         Assert.Equal(default, machine.Applied);
         machine.Apply(log);
         Assert.True(ReadAll(machine) > 0);
@@ -67,7 +67,7 @@ public sealed class DamageSpecs : BenchSpecs
         machine.Apply(Log());
 
         machine.Open("");
-        Assert.Equal((true, 0UL), (machine.WasDamaged, machine.Applied.Index));
+        Assert.Equal((true, 0UL), (machine.Damage is not null, machine.Applied.Index));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class DamageSpecs : BenchSpecs
 
         Assert.Single(told);
         machine.Open("");
-        Assert.True(machine.WasDamaged);
+        Assert.NotNull(machine.Damage);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class DamageSpecs : BenchSpecs
 
         // RocksDB locks it for as long as anything of it is open.
         machine.Open("");
-        Assert.True(machine.WasDamaged);
+        Assert.NotNull(machine.Damage);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class DamageSpecs : BenchSpecs
 
         Assert.Empty(told);
         machine.Open("");
-        Assert.False(machine.WasDamaged);
+        Assert.Null(machine.Damage);
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public class ReplaySpecs
         machine.Dispose();
         databases.Damage("/m/state-0");
         machine.Open("");
-        Assert.True(machine.WasDamaged);
+        Assert.NotNull(machine.Damage);
         Assert.Equal(default, machine.Applied);
     }
 

@@ -44,7 +44,7 @@ public sealed class ManifestTableSpecs
     {
         var table = new ManifestTable([new WireProtocol("q").Add("b", BoolValue.Parser), new WireProtocol("p").Add("a", StringValue.Parser)]);
 
-        Assert.Equal(["p/a", "q/b"], table.Manifests);
+        Assert.Equal(["p/a", "q/b"], table.Types.Select(type => table.Find(type)!.Manifest).Order(StringComparer.Ordinal));
         Assert.Equal(2, table.Types.Count);
     }
 

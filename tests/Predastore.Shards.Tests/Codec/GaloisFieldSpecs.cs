@@ -43,8 +43,8 @@ public sealed class GaloisFieldSpecs
             1, 2, 4, 8, 16, 32, 64, 128, 29, 58, 116, 232, 205, 135, 19, 38, 76, 152, 45, 90, 180, 117, 234, 201, 143, 3, 6, 12,
             24, 48, 96, 192,
         ];
-        for (int i = 0; i < published.Length; i++) Assert.Equal(published[i], GaloisField.Exp(i));
-        Assert.Equal(142, GaloisField.Exp(254));
+        for (int i = 0; i < published.Length; i++) Assert.Equal(published[i], GaloisField.Power(2, i));
+        Assert.Equal(142, GaloisField.Power(2, 254));
     }
 
     [Fact]
@@ -62,10 +62,6 @@ public sealed class GaloisFieldSpecs
     }
 
     [Fact]
-    public void Logarithm_should_invert_the_exponent()
-    {
-        for (int i = 0; i < 255; i++) Assert.Equal(i, GaloisField.Log(GaloisField.Exp(i)));
-        Assert.Throws<ArgumentOutOfRangeException>(() => GaloisField.Log(0));
-        Assert.Throws<ArgumentOutOfRangeException>(() => GaloisField.Exp(255));
-    }
+    public void Powers_of_two_should_reach_every_element_but_zero()
+        => Assert.Equal(Enumerable.Range(1, 255), Enumerable.Range(0, 255).Select(n => (int)GaloisField.Power(2, n)).Order());
 }

@@ -54,11 +54,10 @@ public sealed class FragmentSpecs
         byte[] whole = digest.Finish();
         Assert.Equal(Golden.Bytes("shard-digest-v1.bin"), whole);
         digest.AppendFragments(shard.AsSpan(0, 8240));
-        digest.AppendTag(shard.AsSpan(2 * 8240 - 16, 16));
+        digest.AppendFragments(shard.AsSpan(8240, 8240));
         digest.AppendFragments(shard.AsSpan(2 * 8240));
         Assert.Equal(whole, digest.Finish());
         Assert.Throws<ArgumentException>(() => digest.AppendFragments(shard.AsSpan(0, 8240 + 48)));
-        Assert.Throws<ArgumentException>(() => digest.AppendTag(shard.AsSpan(0, 15)));
     }
 
     [Fact]
