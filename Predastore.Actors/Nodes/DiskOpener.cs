@@ -11,21 +11,9 @@ namespace Predastore.Actors.Nodes;
 /// <summary>Opens the folder of a storage id: checks who it is, and rebuilds an index that is lost.</summary>
 internal sealed class DiskOpener(
     IDisk disk, MonitoredDisk monitors, IOrderedKvFactory databases, DiskMetrics metrics, Action<uint> rebuilt, ILogger log,
-    ClusterNodeSettings settings)
+    ClusterNodeSettings settings, Func<uint, Func<bool>> allows)
 {
     private readonly DiskPlaces _places = new(disk, settings.NodeFolder, MountTable.Read);
-
-    /// <inheritdoc cref="SegmentStoreOptions.MayReplayTail"/>
-    public Func<bool> MayReplayTail { get; init; } = static () => false;
-
-    /// <inheritdoc cref="SegmentStoreOptions.MayStoreTotals"/>
-    public Func<bool> MayStoreTotals { get; init; } = static () => false;
-
-    /// <inheritdoc cref="SegmentStoreOptions.MayReplayLargeShards"/>
-    public Func<bool> MayReplayLargeShards { get; init; } = static () => false;
-
-    /// <inheritdoc cref="SegmentStoreOptions.MayRecordSequence"/>
-    public Func<bool> MayRecordSequence { get; init; } = static () => false;
 
     /// <summary>The entries of this node, by storage id. More may come while it runs.</summary>
     public LiveMap<DiskPath> Paths { get; } = new(settings.StorageFolders.ToDictionary(
@@ -212,8 +200,8 @@ internal sealed class DiskOpener(
     private SegmentStoreOptions Options(DiskIdentity identity, uint storageId, string folder)
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
         {
-            WatchesFolder = true, PunchesWait = true, MayReplayTail = MayReplayTail, MayStoreTotals = MayStoreTotals,
-            MayRecordSequence = MayRecordSequence, MayReplayLargeShards = MayReplayLargeShards,
+            WatchesFolder = true, PunchesWait = true, MayReplayTail = allows(Feature.ReplayedRows), MayStoreTotals = allows(Feature.SegmentTotals),
+            MayRecordSequence = allows(Feature.RollbackDetection), MayReplayLargeShards = allows(Feature.ReplayedLargeShards),
             DirectWrites = settings.DirectWrites,
             IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),
         }.SizedFor(disk.Space(folder).TotalBytes);

@@ -22,13 +22,8 @@ internal sealed class DiskPhase : IDisposable
         _metrics = new DiskMetrics(local.Settings.Meters);
         Scrubs = new NodeScrubs(local.Disk, layer.Maintenance, peers, local.Logger) { Replica = replica?.Scrub };
         var opener = new DiskOpener(
-            local.Disk, local.Monitored, local.Databases, _metrics, Scrubs.IndexRebuilt, local.Logger, local.Settings)
-        {
-            MayReplayTail = local.Allows(Feature.ReplayedRows),
-            MayReplayLargeShards = local.Allows(Feature.ReplayedLargeShards),
-            MayStoreTotals = local.Allows(Feature.SegmentTotals),
-            MayRecordSequence = local.Allows(Feature.RollbackDetection),
-        };
+            local.Disk, local.Monitored, local.Databases, _metrics, Scrubs.IndexRebuilt, local.Logger, local.Settings,
+            local.Allows);
         All = new NodeDisks(
             opener, network.Service, Scrubs, objects.Jobs, () => network.Keeper.Current, local.Logger, local.Stopping);
 

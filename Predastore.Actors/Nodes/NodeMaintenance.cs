@@ -18,14 +18,13 @@ public sealed class NodeMaintenance
     private readonly NodePeers _peers;
     private readonly ILogger _log;
     private readonly GateLoad _load;
-    private readonly ClusterLoad _clusterLoad;
+    private volatile bool _othersServe;
     private int _counting;
 
     internal NodeMaintenance(ObjectLayer objects, NodePeers peers, ILogger log)
     {
         (_objects, _peers, _log) = (objects, peers, log);
         _load = new GateLoad(objects.Sessions, Parts.Settings, TimeProvider.System);
-        _clusterLoad = new ClusterLoad(_load);
         Clock = new ClockRecorder(Parts, MakeClockGuard, log);
         peers.Serve(QuestionKinds.Load, () => new LoadReport
         {
@@ -41,7 +40,7 @@ public sealed class NodeMaintenance
 
     internal bool GateServes => _load.ClientsWait;
 
-    internal bool ClusterServes => _clusterLoad.ClientsWait;
+    internal bool ClusterServes => _load.ClientsWait || _othersServe;
 
     private MaintenanceParts Parts => _objects.Maintenance;
 
@@ -75,7 +74,8 @@ public sealed class NodeMaintenance
         var days = new LifecycleClock((long)lifecycleDay.TotalMilliseconds);
         AddSingleton<UploadRow>("upload-reaper", guard => UploadReaper.JobOf(Parts, guard, _log));
         AddSingleton<LifecycleRules>("lifecycle", new LifecycleWork(Parts, days, _log).JobOf);
-        builder.WithActors((system, _) => system.ActorOf(JobActor.Props(jobs, _clusterLoad.JobOf(OthersServeAsync)), "load-watch"));
+        var loadWatch = new Job("watch of the load of other nodes", JobEffects.None, TimeSpan.FromSeconds(1), WatchLoadAsync);
+        builder.WithActors((system, _) => system.ActorOf(JobActor.Props(jobs, loadWatch), "load-watch"));
         builder.WithActors((system, _) => system.ActorOf(
             SessionActor.Props(_objects.SessionOf(SessionKind.SessionMaintenance)), "maintenance-session"));
 
@@ -112,8 +112,9 @@ public sealed class NodeMaintenance
         };
     }
 
-    private async Task<bool> OthersServeAsync(CancellationToken cancel)
-        => Parts.Pace.IsActive && (await _peers.OtherLoadsAsync(cancel).ConfigureAwait(false)).Any(report => report.ClientsWait);
+    // A node that does not answer counts as idle, because this node cannot slow it down.
+    private async Task WatchLoadAsync(JobRound round) => _othersServe = Parts.Pace.IsActive
+        && (await _peers.OtherLoadsAsync(round.Cancel).ConfigureAwait(false)).Any(report => report.ClientsWait);
 
     // Leave out nodes that do not report a clock.
     private async Task<IEnumerable<DateTimeOffset>> OtherClocksAsync(CancellationToken cancel)

@@ -190,7 +190,8 @@ public sealed partial class ActorSystemKeeper
                     loggers.LogLevel = Akka.Event.LogLevel.DebugLevel;
             });
             builder.AddHocon($"akka.stdout-logger-class = \"{typeof(EndingLog).AssemblyQualifiedName}\"", HoconAddMode.Prepend);
-            builder.WithTopology(_topology);
+            // The topology actor starts before every other actor of the node.
+            builder.WithActors((system, _) => system.ActorOf(TopologyActor.Props(_topology), TopologyActor.Name));
             _compose(builder);
         });
         return services.BuildServiceProvider();
