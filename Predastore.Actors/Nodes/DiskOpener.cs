@@ -200,7 +200,8 @@ internal sealed class DiskOpener(
     private SegmentStoreOptions Options(DiskIdentity identity, uint storageId, string folder)
         => new SegmentStoreOptions(folder, identity.ClusterId, storageId, identity.DiskUuid)
         {
-            WatchesFolder = true, PunchesWait = true, MayReplayTail = allows(Feature.ReplayedRows), MayStoreTotals = allows(Feature.SegmentTotals),
+            WatchesFolder = true, PunchesWait = true,
+            MayReplayTail = allows(Feature.ReplayedRows), MayStoreTotals = allows(Feature.SegmentTotals),
             MayRecordSequence = allows(Feature.RollbackDetection), MayReplayLargeShards = allows(Feature.ReplayedLargeShards),
             DirectWrites = settings.DirectWrites,
             IndexDirectory = IndexPlace.Settle(disk, databases, folder, Paths[storageId].IndexFolder),

@@ -14,13 +14,14 @@ namespace Predastore.Actors.Nodes;
 /// <summary>The second phase of a node's start: the control plane and the data plane. No port is open yet.</summary>
 internal sealed class NetworkPhase : IAsyncDisposable
 {
-    private readonly DataListeners _ports;
-    private readonly IReadOnlyDictionary<uint, Peer> _addresses;
+    private readonly LocalPhase _local;
+    private readonly PlainReads? _plain;
+    private ClusterListener? _listener;
 
     public NetworkPhase(LocalPhase local, ILoggerFactory loggers)
     {
         ClusterNodeSettings settings = local.Settings;
-        _addresses = settings.Peers;
+        _local = local;
         Transport = new ClusterTransport(
             settings.System.Trust, settings.Transport, settings.Hub, null,
             (peer, why) => Log.FellBack(local.Logger, peer.ToString(), why));
@@ -32,14 +33,13 @@ internal sealed class NetworkPhase : IAsyncDisposable
         Peers.Serve(QuestionKinds.Topology, () => Keeper.DescribeTopology());
         Traces = new NodeTraces(Peers);
         Guard = new ShardGuard(Service, Traces.Tracer);
-        PlainReads? plain = settings is { PlainReadsPort: int port, Hub: null }
+        _plain = settings is { PlainReadsPort: int port, Hub: null }
             ? new PlainReads(new IPEndPoint(settings.DataEndpoint.Address, port), Client, Service, local.Logger)
             : null;
         Shards = new ShardAccess(local.Node, settings.StorageFolders.Count > 0 ? Guard : null, Client, Topology, settings.Peers)
         {
-            Plain = () => local.FeatureLevel >= Feature.PlainReads ? plain?.Client : null,
+            Plain = () => local.FeatureLevel >= Feature.PlainReads ? _plain?.Client : null,
         };
-        _ports = new DataListeners(settings, plain, local.Logger);
     }
 
     /// <summary>Raised for the first actor system, and for each that follows after the cluster has removed this node.</summary>
@@ -69,7 +69,7 @@ internal sealed class NetworkPhase : IAsyncDisposable
     {
         try
         {
-            await _ports.OpenAsync(Guard).ConfigureAwait(false);
+            await ListenAsync().ConfigureAwait(false);
             await Keeper.StartAsync(cancel).ConfigureAwait(false);
         }
         catch (Exception error) when (error is IOException or System.Net.Sockets.SocketException or PlatformNotSupportedException)
@@ -84,7 +84,7 @@ internal sealed class NetworkPhase : IAsyncDisposable
     /// <inheritdoc cref="ITransport.DropConnections"/>
     public void DropConnections(uint node)
     {
-        if (_addresses.TryGetValue(node, out Peer? peer))
+        if (_local.Settings.Peers.TryGetValue(node, out Peer? peer))
             Transport.DropConnections(peer);
     }
 
@@ -98,8 +98,24 @@ internal sealed class NetworkPhase : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _ports.DisposeAsync().ConfigureAwait(false);
+        if (_listener is not null)
+            await _listener.DisposeAsync().ConfigureAwait(false);
+        if (_plain is not null)
+            await _plain.DisposeAsync().ConfigureAwait(false);
         await Transport.DisposeAsync().ConfigureAwait(false);
+    }
+
+    // Opens the ports on which the node serves shards and messages to other nodes. A single server has none.
+    private async Task ListenAsync()
+    {
+        (ClusterNodeSettings settings, ILogger log) = (_local.Settings, _local.Logger);
+        _plain?.Listen(Guard);
+        if (settings.System.Trust is not { } trust)
+            return;
+        var options = new ShardServerOptions { Failed = (peer, error) => Log.PeerFailed(log, peer.Node, error.Message) };
+        _listener = await ClusterListener.StartAsync(
+            settings.DataEndpoint, trust, settings.Transport, new ShardServer(Guard, options).HandleAsync, settings.Hub,
+            settings.DataHost, null, (from, why) => Log.RefusedPeer(log, from?.ToString() ?? "?", why)).ConfigureAwait(false);
     }
 
     private Task<byte[]> ProbeAsync(uint node, CancellationToken cancel)

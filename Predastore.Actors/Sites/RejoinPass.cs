@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
 
 namespace Predastore.Actors.Sites;
@@ -49,7 +50,8 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
         await context.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel)
             .ConfigureAwait(false);
         await ReportSettingsAsync().ConfigureAwait(false);
-        await foreach (QueryResult page in PagesAsync(new Query { ListLinks = new ListLinks() }).ConfigureAwait(false))
+        var streams = new Query { ListLinks = new ListLinks() };
+        await foreach (QueryResult page in context.Store.PagesAsync(streams, cancel).ConfigureAwait(false))
         {
             foreach (ReplicationStreamRow stream in page.Links.Links.Where(SiteRecovery.IsActiveSiteStream))
                 await TransferStreamAsync(view, primary, stream).ConfigureAwait(false);
@@ -60,9 +62,6 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
 
         return _problem;
     }
-
-    private IAsyncEnumerable<QueryResult> PagesAsync(Query query)
-        => query.PagesAsync(next => context.Store.QueryAsync(next, cancel));
 
     // A primary that was rolled back detects that from the history token, and then reports a new origin.
     private async Task<bool> HasSameOriginAsync(SiteView view, SiteState primary)
@@ -139,7 +138,7 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
 
     private async Task TransferBacklogAsync(SiteView view, SiteState primary, ListBacklog query)
     {
-        await foreach (QueryResult page in PagesAsync(new Query { ListBacklog = query }).ConfigureAwait(false))
+        await foreach (QueryResult page in context.Store.PagesAsync(new() { ListBacklog = query }, cancel).ConfigureAwait(false))
         {
             if (page.Links is not { Versions.Count: > 0 })
                 return;
