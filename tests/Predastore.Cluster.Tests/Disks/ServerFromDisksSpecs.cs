@@ -71,7 +71,8 @@ public sealed class ServerFromDisksSpecs : OneServerSpecs
         await _server.RunAsync(["recover", .. grown, "--yes"]);
 
         await _server.StartAsync(grown);
-        Assert.Equal("text", await s3.TextAsync("grown", "key"));
+        using AmazonS3Client after = _server.Client();
+        Assert.Equal("text", await after.TextAsync("grown", "key"));
     }
 
     [Fact]
