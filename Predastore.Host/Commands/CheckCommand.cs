@@ -10,13 +10,12 @@ internal static class CheckCommand
 {
     public static Command Create(CommandContext context)
     {
-        var command = new Command(
-            "check", "Validate a cluster file without starting a node. It also checks the certificates and master keys that the file or the options name, and prints the digest of the file, which must be equal on all nodes.");
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
         Option<bool> list = new("--list-nodes") { Description = "Print only the number and host of each node, one per line." };
         Option<uint?> node = new("--node") { Description = "Check the files of this node only.", HelpName = "N" };
-        foreach (Option option in new Option[] { config, list, node })
-            command.Options.Add(option);
+        var command = new Command(
+            "check", "Validate a cluster file without starting a node. It also checks the certificates and master keys that the file or the options name, and prints the digest of the file, which must be equal on all nodes.")
+        { config, list, node };
         var files = new SettingFlags([.. FileSetting.Tls.Rows, NodeSetting.MasterKeyFiles]);
         files.AddTo(command);
         command.SetAction((result, _) => CommandLine.GuardAsync(context, () =>

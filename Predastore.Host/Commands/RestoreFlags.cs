@@ -64,8 +64,7 @@ internal sealed class RestoreFlags
 
     /// <summary>A flag that the command lacks has its default value.</summary>
     public RestoreRequest Read(ParseResult result, CommandContext context)
-    {
-        return new RestoreRequest(context, Paths.Read(result, context.Environment))
+        => new(context, Paths.Read(result, context.Environment))
         {
             ServerDirectories = result.GetValue(Server) ?? [],
             ClusterFilePath = result.GetValue(Config),
@@ -76,5 +75,4 @@ internal sealed class RestoreFlags
             ReplacesMetadata = result.GetValue(Replace),
             SkipsVerification = result.GetValue(SkipVerify),
         };
-    }
 }

@@ -24,4 +24,8 @@ internal static class LocalPaths
             : null;
 
     private static string AsPrefix(string path) => Path.GetFullPath(path).TrimEnd(Separators) + Path.DirectorySeparatorChar;
+
+    /// <summary>A directory that does not exist yet will be on the disk of this one.</summary>
+    public static string NearestExisting(string path)
+        => !Directory.Exists(path) && Path.GetDirectoryName(path) is { } parent ? NearestExisting(parent) : path;
 }

@@ -7,57 +7,44 @@ namespace Predastore.Host.Files;
 /// Tells when files have changed. It reads them: where they are links, as in Kubernetes, their times say nothing. Several files are replaced one
 /// after the other, and a copy takes a moment, so a change counts once nothing has changed since the look before.
 /// </summary>
-internal sealed class FileWatch
+/// <param name="what">What the files are, for the operator.</param>
+/// <param name="files">What to look at.</param>
+/// <param name="often">True on a machine for development.</param>
+internal abstract class FileWatch(string what, IReadOnlyList<string> files, bool often)
 {
     // Between two looks at the files.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10), DevelopmentInterval = TimeSpan.FromSeconds(1);
 
-    private readonly IReadOnlyList<string> _files;
-    private readonly Action _changed;
-    private readonly string _first;
-    private string _known;
-    private string _seen;
+    private readonly string _first = Read(files);
+    private string? _seen;
 
-    /// <param name="what">What the files are, for the operator.</param>
-    /// <param name="files">What to look at.</param>
-    /// <param name="changed">Called after each change, and again at the next look if it throws.</param>
-    /// <param name="often">True on a machine for development.</param>
-    public FileWatch(string what, IReadOnlyList<string> files, Action changed, bool often = false)
-    {
-        (_files, _changed) = (files, changed);
-        _first = _known = _seen = Read();
-        Job = new Job($"watch of {what}", JobEffects.None, often ? DevelopmentInterval : Interval, LookAsync);
-    }
+    // The first look counts as a change. The node has read the files long before this watch began, and they may have changed since.
+    private string _known = "";
 
-    public Job Job { get; }
+    public Job Job => new($"watch of {what}", JobEffects.None, often ? DevelopmentInterval : Interval, LookAsync);
+
+    protected IReadOnlyList<string> Files => files;
 
     /// <summary>False until this watch itself has seen a change.</summary>
-    public bool HasSeenChange { get; private set; }
-
-    /// <summary>
-    /// Lets the first look count as a change. The node has read the files long before this watch began, and they may have
-    /// changed in between.
-    /// </summary>
-    public FileWatch FromUnknown()
-    {
-        _known = "";
-        return this;
-    }
+    protected bool HasSeenChange { get; private set; }
 
     /// <summary>Looks once.</summary>
     internal void Look()
     {
-        string now = Read();
-        if (now != _seen || now == _known)
+        string now = Read(files);
+        if (now != (_seen ??= _first) || now == _known)
         {
             _seen = now;
             return;
         }
 
         HasSeenChange |= now != _first;
-        _changed();
+        Renew();
         _known = now;
     }
+
+    /// <summary>Called after each change, and again at the next look if it throws.</summary>
+    protected abstract void Renew();
 
     private Task LookAsync(JobRound round)
     {
@@ -67,7 +54,7 @@ internal sealed class FileWatch
     }
 
     // A file that is away for a moment is a change like any other.
-    private string Read() => string.Join(' ', _files.Select(static file =>
+    private static string Read(IReadOnlyList<string> files) => string.Join(' ', files.Select(static file =>
     {
         try
         {

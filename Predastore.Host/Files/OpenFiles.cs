@@ -65,7 +65,7 @@ internal static class OpenFiles
     private static int SegmentsMax(DiskPath storage)
     {
         long bytes = DiskQueue.Of(storage.Folder)
-            .AnswerOr(0, () => new FileDisk().Space(NearestFolder(storage.Folder)).TotalBytes);
+            .AnswerOr(0, () => new FileDisk().Space(LocalPaths.NearestExisting(storage.Folder)).TotalBytes);
         var options = new SegmentStoreOptions(storage.Folder, Guid.Empty, storage.Id, Guid.Empty).SizedFor(bytes);
         int full = 1 + (int)(bytes / options.SegmentBytesMax);
         return full <= NewSegmentsMax ? full : Math.Min(full, Segments(storage) + NewSegmentsMax);
@@ -78,13 +78,6 @@ internal static class OpenFiles
     }
 
     // What is made later lies on the disk of the nearest folder that is there.
-    private static string NearestFolder(string folder)
-    {
-        while (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-            folder = parent;
-        return folder;
-    }
-
     /// <summary>Compares the two.</summary>
     /// <returns>A warning, or null where there are enough.</returns>
     /// <exception cref="StartupException">There are too few to run.</exception>

@@ -134,11 +134,7 @@ internal static class Preflight
 
     private static void CheckRoom(string folder)
     {
-        // A folder that does not exist yet will be on the disk of its nearest existing parent.
-        string at = folder;
-        while (!Directory.Exists(at) && Path.GetDirectoryName(at) is { } parent)
-            at = parent;
-        long free = new FileDisk().Space(at).FreeBytes;
+        long free = new FileDisk().Space(LocalPaths.NearestExisting(folder)).FreeBytes;
         if (free < FreeBytesMin && SpaceReserve.BytesIn(new FileDisk(), folder) == 0)
         {
             throw new StartupException(

@@ -57,11 +57,7 @@ internal sealed partial class PublicCertificate
     }
 
     /// <summary>Takes new files while the node runs.</summary>
-    public FileWatch Watch(ILogger log, bool often)
-    {
-        string[] paths = [.. _files.Others.Prepend(_files).SelectMany(files => new[] { files.Cert, files.Key })];
-        return new FileWatch("the certificate for clients", paths, () => Renew(log), often).FromUnknown();
-    }
+    public FileWatch Watch(ILogger log, bool often) => new Renewal(this, _files, log, often);
 
     private void Renew(ILogger log)
     {
@@ -122,6 +118,12 @@ internal sealed partial class PublicCertificate
         Message = "The certificate files changed, but {Reason}. "
             + "The node keeps the old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
+
+    private sealed class Renewal(PublicCertificate certificate, CertificateFiles files, ILogger log, bool often) : FileWatch(
+        "the certificate for clients", [.. files.Others.Prepend(files).SelectMany(one => new[] { one.Cert, one.Key })], often)
+    {
+        protected override void Renew() => certificate.Renew(log);
+    }
 
     private sealed record Loaded(SslStreamCertificateContext Context, string? Omitted);
 }

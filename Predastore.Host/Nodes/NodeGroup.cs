@@ -42,7 +42,7 @@ internal sealed class NodeGroup(CommandContext context, Func<bool> restarts) : I
             _notice.Started();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task ready = AnnounceReadyAsync(onReady + (_ => _notice.Ready()), ended.Token);
-        Task first = await Task.WhenAny([WaitAsync(stop), .. _running.Select(node => node.Completion)]);
+        Task first = await Task.WhenAny([Task.Delay(Timeout.Infinite, ended.Token), .. _running.Select(node => node.Completion)]);
         await ended.CancelAsync();
         await ready;
         if (stop.IsCancellationRequested)
@@ -117,12 +117,5 @@ internal sealed class NodeGroup(CommandContext context, Func<bool> restarts) : I
                 throw new IOException($"{message}. Check the drives, and start s3d again");
             context.Error.WriteLine($"s3d: {message}");
         }
-    }
-
-    private static async Task WaitAsync(CancellationToken stop)
-    {
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using CancellationTokenRegistration registration = stop.Register(asked.SetResult);
-        await asked.Task;
     }
 }

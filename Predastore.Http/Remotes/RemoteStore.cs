@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
@@ -12,7 +13,7 @@ namespace Predastore.Http.Remotes;
 /// A read-only client for another S3 store, which hides the quirks of the common implementations. This file lists buckets, and
 /// the other two read versions and their parts. Thread-safe.
 /// </summary>
-public sealed partial class RemoteStore : IDisposable
+public sealed partial class RemoteStore : IMigrationSource, IDisposable
 {
     internal const int PageBytesMax = 8 << 20;
     internal const string CurrentOnlyAdvice = "migrate only the current objects with 's3d admin migrate start --current-only'";
@@ -131,6 +132,19 @@ public sealed partial class RemoteStore : IDisposable
         };
         return VersionRules.DefectOf(found) is { } defect ? throw Unreadable($"This version {defect}.") : found;
     }
+
+    /// <inheritdoc/>
+    public async Task<VerificationPage> ListForVerificationAsync(
+        string bucket, bool history, string cursor, CancellationToken cancel)
+    {
+        var listing = new VerificationListing(this, bucket);
+        bool hasVersions = await HasVersionsAsync(bucket, cancel);
+        if (!history)
+            return await listing.CurrentAsync(cursor, hasVersions, cancel);
+        return hasVersions ? await listing.HistoryAsync(cursor, cancel) : new VerificationPage([], "");
+    }
+
+    IMigrationSource IMigrationSource.CurrentOnly() => CurrentOnly();
 
     /// <inheritdoc/>
     public void Dispose() => Connection.Dispose();

@@ -11,8 +11,9 @@ public sealed class InputSpecs
     // The two inputs, the definition that stores what they said, and the commands that read or write a cluster file.
     private static readonly string[] Inputs =
     [
-        "Deployment/Server/", "Deployment/Directories/", "Deployment/ClusterFiles/", "Deployment/Definition/", "Config/ClusterFile",
-        "Config/FileSetting.cs", "Setup/", "Restores/", "Commands/", "Client/StatusTarget.cs", "Client/Profiles/",
+        "Deployment/Server/", "Deployment/Directories/", "Deployment/ClusterFiles/", "Deployment/Definition/",
+        "Config/ClusterFile", "Config/FileSetting.cs", "Setup/", "Restores/", "Commands/",
+        "Client/StatusTarget.cs", "Client/Profiles/",
     ];
 
     [Theory]
@@ -34,7 +35,7 @@ public sealed class InputSpecs
 
         Assert.Contains("Ldap", features);
         Assert.All(features, name => Assert.NotEmpty(Find($@"Features\.{name};", "Features/NodeFeatures.cs")));
-        AssertNone(Find(@"Host\.Features\.\w|\b(?!Node)[A-Z]\w+Feature\(", "Nodes/RunningNode.cs"), "Use a member of NodeFeature.");
+        AssertNone(Find(@"Host\.Features\.\w|\b(?!Node)[A-Z]\w+Feature\(", "Nodes/RunningNode.cs"), "Use NodeFeature.");
     }
 
     private static void AssertNone(IEnumerable<string> lines, string advice)

@@ -7,50 +7,38 @@ using Predastore.Host.Files;
 namespace Predastore.Host.Deployment.ClusterFiles;
 
 /// <summary>Reads a cluster file again when it changes. The node's own settings stay as they were when it started.</summary>
-internal sealed partial class FileReload
+internal sealed partial class FileReload(LocalMember member, FileInput input, ILogger log)
+    : FileWatch("the cluster file", [input.File.Source], input.Written.IsDevelopment)
 {
-    private readonly LocalMember _member;
-    private readonly FileInput _input;
-    private readonly ILogger _log;
-    private readonly FileWatch _watch;
-
-    public FileReload(LocalMember member, FileInput input, ILogger log)
-    {
-        (_member, _input, _log) = (member, input, log);
-        _watch = new FileWatch("the cluster file", [input.File.Source], Read, input.Written.IsDevelopment).FromUnknown();
-    }
-
-    public Job Job => _watch.Job;
-
-    private void Read()
+    protected override void Renew()
     {
         try
         {
-            (ClusterFile before, ClusterFile file) = (_input.File, ClusterFile.Load(_input.File.Source));
-            if (!file.Nodes.Contains(_member.Node))
-                throw new StartupException($"{file.Source} no longer lists node {_member.Node}");
-            _input.Take(file);
-            _member.Redefine(_input.Proposal.Announce);
-            _member.Publish();
-            if (_watch.HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
-                LogRead(_log, string.Join(", ", file.Nodes));
+            (ClusterFile before, ClusterFile file) = (input.File, ClusterFile.Load(input.File.Source));
+            if (!file.Nodes.Contains(member.Node))
+                throw new StartupException($"{file.Source} no longer lists node {member.Node}");
+            input.Take(file);
+            member.Redefine(input.Proposal.Announce);
+            member.Publish();
+            if (HasSeenChange || !file.SharedDigest().AsSpan().SequenceEqual(before.SharedDigest()))
+                LogRead(log, string.Join(", ", file.Nodes));
             if (NeedsStart(before, file))
-                LogNeedsStart(_log, _member.Node);
+                LogNeedsStart(log, member.Node);
         }
         catch (Exception error) when (error is ClusterFileException or StartupException or IOException)
         {
-            LogRefused(_log, error.Message);
+            LogRefused(log, error.Message);
         }
     }
 
     // Where this node, its replica and its disks are, and who may use it.
     private bool NeedsStart(ClusterFile before, ClusterFile now)
     {
-        uint node = _member.Node;
+        uint node = member.Node;
         return before.ControlOf(node) != now.ControlOf(node) || before.DataOf(node) != now.DataOf(node)
             || before.DbOf(node)?.Path != now.DbOf(node)?.Path
             || (before.StoragesOf(node) is [] && now.StoragesOf(node) is not [])
-            || before.DisksOf(node, _input.Written.Self.Folder).Except(now.DisksOf(node, _input.Written.Self.Folder)).Any()
+            || before.DisksOf(node, input.Written.Self.Folder).Except(now.DisksOf(node, input.Written.Self.Folder)).Any()
             || !ClusterFileKeys.Accounts(before.Auths).AsSpan().SequenceEqual(ClusterFileKeys.Accounts(now.Auths));
     }
 

@@ -101,9 +101,8 @@ internal sealed record ServerSettings(
         settings.RequireOwnPorts(metrics: null);
         if (settings.Root is { IsWellKnown: true } root)
         {
-            warnings.Insert(
-                0,
-                $"the password of {root.Id} is well known, so anyone who can reach port {settings.S3.Port} can manage this store");
+            warnings.Insert(0, $"the password of {root.Id} is well known, "
+                + $"so anyone who can reach port {settings.S3.Port} can manage this store");
         }
 
         return settings with

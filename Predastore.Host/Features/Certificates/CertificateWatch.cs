@@ -10,43 +10,23 @@ namespace Predastore.Host.Features.Certificates;
 /// <summary>
 /// Takes new certificates from their files while the node runs. A node that was given wrong ones says so and goes on with those it has.
 /// </summary>
-internal sealed partial class CertificateWatch
+internal sealed partial class CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, bool often = false)
+    : FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], often)
 {
-    private readonly TlsFiles _files;
-    private readonly ClusterTrust _trust;
-    private readonly ILogger _log;
-    private readonly FileWatch _watch;
-
-    /// <param name="files">What to look at.</param>
-    /// <param name="trust">What was read from them, and gets what is new.</param>
-    /// <param name="log">Hears of every change.</param>
-    /// <param name="often">True on a machine for development.</param>
-    public CertificateWatch(TlsFiles files, ClusterTrust trust, ILogger log, bool often = false)
-    {
-        (_files, _trust, _log) = (files, trust, log);
-        _watch = new FileWatch("the certificate files", [files.CaFile, files.CertFile, files.KeyFile], Renew, often)
-            .FromUnknown();
-    }
-
-    public Job Job => _watch.Job;
-
-    /// <summary>Looks once at the files.</summary>
-    internal void Look() => _watch.Look();
-
-    private void Renew()
+    protected override void Renew()
     {
         try
         {
-            string before = _trust.Certificate.Thumbprint;
-            _trust.Renew(NodeFiles.LoadCertificate(_files, _trust.Node));
-            if (_trust.Certificate.Thumbprint != before)
-                LogRenewed(_log, _trust.Certificate.NotAfter.ToUniversalTime());
-            else if (_watch.HasSeenChange)
-                LogNewAuthorities(_log, _files.CaFile);
+            string before = trust.Certificate.Thumbprint;
+            trust.Renew(NodeFiles.LoadCertificate(files, trust.Node));
+            if (trust.Certificate.Thumbprint != before)
+                LogRenewed(log, trust.Certificate.NotAfter.ToUniversalTime());
+            else if (HasSeenChange)
+                LogNewAuthorities(log, files.CaFile);
         }
         catch (Exception error) when (error is StartupException or InvalidDataException)
         {
-            LogRefused(_log, error.Message, _trust.Certificate.NotAfter.ToUniversalTime());
+            LogRefused(log, error.Message, trust.Certificate.NotAfter.ToUniversalTime());
         }
     }
 

@@ -5,6 +5,7 @@ using Predastore.Host.Features.Monitoring;
 using Predastore.Http.Admin;
 using Predastore.Http.Migration;
 using Predastore.Http.Migration.Volume;
+using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
 using Predastore.Http.Server;
 
@@ -25,9 +26,7 @@ internal sealed class MigrationFeature : NodeFeature
         (_context, _after, TimeProvider time) = (context, after, TimeProvider.System);
         _import = new VolumeImport(context.Plan.Self.MinioImport, context.Loggers.CreateLogger<VolumeImport>());
         _service = new MigrationService(
-            context.Node.Store,
-            row => _import.SourceOf(row, time) ?? RemoteMigrationSource.Open(row, context.Node.Masters.Keys, time),
-            time);
+            context.Node.Store, row => _import.SourceOf(row, time) ?? RemoteStore.Open(row, context.Node.Masters.Keys, time), time);
     }
 
     public override string? WaitsFor => _import.IsPrepared ? null : "it is importing the buckets and users of a MinIO volume";

@@ -8,9 +8,6 @@ namespace Predastore.Host.Features.Monitoring;
 /// <param name="Push">True to send them to the collector that the <c>OTEL_*</c> variables name.</param>
 public sealed record MetricsOptions(HostPort? Listen, string? Token, bool Push)
 {
-    /// <summary>Nobody.</summary>
-    public static readonly MetricsOptions None = new(null, null, false);
-
     /// <summary>Names no token: records print all members, and options end in logs.</summary>
     public override string ToString() => $"MetricsOptions {{ {Listen}, {(Push ? "pushed" : "not pushed")} }}";
 }

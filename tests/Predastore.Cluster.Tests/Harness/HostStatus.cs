@@ -102,6 +102,7 @@ internal static class HostStatus
     public static async Task<string> MetricsAsync(this ServerHosts hosts, int host = 1)
     {
         using HttpClient http = OneServer.Http();
-        return await http.GetStringAsync(MetricsAddress.PageOf(new HostPort(hosts.Address(host), NodeSetting.MetricsPort.Default)));
+        return await http.GetStringAsync(
+            MetricsAddress.PageOf(new HostPort(hosts.Address(host), NodeSetting.MetricsPort.Default)));
     }
 }

@@ -40,7 +40,8 @@ public sealed partial class SettingReferenceSpecs
         where row.Variables is not []
         select $"| {Code(row.Variables)} | {row.Type.Name} | {Meaning(row, row.FlagNames)} |");
 
-    private static string Table(string heading, IEnumerable<string> rows) => string.Join('\n', [heading, "|---|---|---|", .. rows]);
+    private static string Table(string heading, IEnumerable<string> rows)
+        => string.Join('\n', [heading, "|---|---|---|", .. rows]);
 
     private static string Meaning(SettingRow row, string[] overrides) => CommandReference.Cell(
         CommandReference.Prose(row.Help + (row.DefaultText is { } text ? $" Default: {text}." : ""))

@@ -95,7 +95,7 @@ public sealed class NodeTelemetrySpecs : IDisposable
 
     [Fact]
     public async Task Nobody_should_listen_where_nobody_gets_the_numbers() => Assert.Null(
-        await NodeTelemetry.StartAsync(1, MetricsOptions.None, new NodeMeters(), NullLoggerFactory.Instance, CancellationToken.None));
+        await NodeTelemetry.StartAsync(1, new(null, null, false), new NodeMeters(), NullLoggerFactory.Instance, CancellationToken.None));
 
     [Fact]
     public async Task Collector_of_the_usual_variables_should_be_sent_the_numbers()

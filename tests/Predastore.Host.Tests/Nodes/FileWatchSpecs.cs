@@ -7,12 +7,18 @@ public sealed class FileWatchSpecs
     [Fact]
     public void Change_before_the_watch_began_should_be_read_once()
     {
-        int reads = 0;
-        FileWatch watch = new FileWatch("a file", [typeof(FileWatchSpecs).Assembly.Location], () => reads++).FromUnknown();
+        var watch = new CountingWatch();
 
         watch.Look();
         watch.Look();
 
-        Assert.Equal((1, false), (reads, watch.HasSeenChange));
+        Assert.Equal([false], watch.Reads);
+    }
+
+    private sealed class CountingWatch() : FileWatch("a file", [typeof(FileWatchSpecs).Assembly.Location], often: false)
+    {
+        public List<bool> Reads { get; } = [];
+
+        protected override void Renew() => Reads.Add(HasSeenChange);
     }
 }

@@ -131,7 +131,7 @@ public sealed class MigrationVerificationSpecs
         var row = new RemoteRow { Address = $"http://{source.Plain}", Region = WireDoor.Region, KeyId = WireDoor.Main.Id };
         using var store = new RemoteStore(
             new RemoteConnection(row, new RemoteSecrets(WireDoor.Main.Secret), TimeProvider.System, AddressFilter.IsLinkLocal));
-        gateway.Source = new RemoteMigrationSource(store);
+        gateway.Source = store;
 
         MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", new VerifiedCounts(1, 5, 1, 5)), (done.Phase, done.Verified));
@@ -160,7 +160,7 @@ public sealed class MigrationVerificationSpecs
             return ScriptedStore.Answer(
                 200, isVersions ? page : page.Replace("ListVersionsResult", "ListBucketResult").Replace("Version>", "Contents>"));
         });
-        gateway.Source = new RemoteMigrationSource(source.Client);
+        gateway.Source = source.Client;
 
         MigratedBucket done = MigrationViews.BucketOf(await gateway.FinishAsync(), 0);
         Assert.Equal(("done", 40, 40, null), (done.Phase, done.Versions, done.Verified?.Same, done.Error));

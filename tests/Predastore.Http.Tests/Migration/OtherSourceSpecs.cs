@@ -100,7 +100,7 @@ public sealed class OtherSourceSpecs
             ? Error(501, "NotImplemented")
             : Answer(200, Objects(Asks(head, "marker") ? Page("b") : Page("a").Replace("false", "true"))
                 .Replace("</IsTruncated>", Asks(head, "list-type") ? $"</IsTruncated>{Token}" : "</IsTruncated>")));
-        var source = new RemoteMigrationSource(store.Client);
+        var source = store.Client;
         VerificationPage first = await source.ListForVerificationAsync("b", history: false, "", default);
         VerificationPage last = await source.ListForVerificationAsync("b", history: false, first.Next, default);
         Assert.Equal(("a", "b", ""), (first.Versions.Single().Key, last.Versions.Single().Key, last.Next));

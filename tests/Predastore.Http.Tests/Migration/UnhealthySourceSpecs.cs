@@ -30,7 +30,7 @@ public sealed class UnhealthySourceSpecs
             new ScriptedStore(head => Asks(head, "versions") ? Answer(200, isOffline ? Page() : Page("k")) : objects(head));
         store.AnswerProbe = _ => isOffline ? Offline : Missing;
         await using MigratingGateway gateway = await MigratingGateway.StartAsync();
-        gateway.Source = new RemoteMigrationSource(store.Client);
+        gateway.Source = store.Client;
         await gateway.CutAsync();
         S3Call get = gateway.Door.Call("GET", $"/{gateway.Bucket}/k"), list = get with { Path = $"/{gateway.Bucket}" };
         S3Call create = get with { Method = "PUT", Body = [1], Headers = [("If-None-Match", "*")] };
@@ -66,7 +66,7 @@ public sealed class UnhealthySourceSpecs
             });
             store.AnswerProbe = _ => isOffline ? Offline : Missing;
 
-            Assert.Contains("is unhealthy", (await FaultAsync(list(new RemoteMigrationSource(store.Client)))).Message);
+            Assert.Contains("is unhealthy", (await FaultAsync(list(store.Client))).Message);
         }
     }
 

@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Predastore.Actors.Migration;
-using Predastore.Http.Remotes;
 
-namespace Predastore.Http.Migration;
+namespace Predastore.Http.Remotes;
 
 /// <summary>
 /// The listings that verify a migration. To expose keys that the scan missed, they use a different operation or page size, follow
