@@ -1,7 +1,6 @@
 using Predastore.Actors.Health;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
-using Predastore.Actors.Metadata;
 using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Metrics;

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
 using Akka.Configuration;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;

@@ -4,7 +4,6 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
-using Predastore.Host.Deployment.Server;
 
 namespace Predastore.Host.Setup;
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Shards.Protocol;

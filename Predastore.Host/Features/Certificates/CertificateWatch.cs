@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Hosting;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Plans;

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using Predastore.Actors.Hosting;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 

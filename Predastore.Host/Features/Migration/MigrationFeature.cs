@@ -26,7 +26,8 @@ internal sealed class MigrationFeature : NodeFeature
         (_context, _after, TimeProvider time) = (context, after, TimeProvider.System);
         _import = new VolumeImport(context.Plan.Self.MinioImport, context.Loggers.CreateLogger<VolumeImport>());
         _service = new MigrationService(
-            context.Node.Store, row => _import.SourceOf(row, time) ?? RemoteStore.Open(row, context.Node.Masters.Keys, time), time);
+            context.Node.Store, row => _import.SourceOf(row, time) ?? RemoteStore.Open(row, context.Node.Masters.Keys, time),
+            time);
     }
 
     public override string? WaitsFor => _import.IsPrepared ? null : "it is importing the buckets and users of a MinIO volume";
