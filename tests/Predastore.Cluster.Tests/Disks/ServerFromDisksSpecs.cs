@@ -59,8 +59,14 @@ public sealed class ServerFromDisksSpecs : OneServerSpecs
     public async Task Server_that_has_gained_a_disk_should_start_after_the_recovery_of_its_metadata_directory()
     {
         string[] grown = [_server["d{1...5}"], "--metadata-dir", _server["ssd"]];
-        await _server.StartAsync(_server["d{1...4}"], "--metadata-dir", _server["ssd"]);
-        await _server.Process.TerminateAsync();
+        foreach (int disks in (int[])[4, 5])
+        {
+            await _server.StartAsync(_server[$"d{{1...{disks}}}"]);
+            await Wait.UntilAsync(
+                () => File.Exists(_server[$"d{disks}/_predastore/member"]), OneServer.Limit, "the last disk is in use");
+            await _server.Process.TerminateAsync();
+        }
+
         await _server.StartAsync(grown);
         using AmazonS3Client s3 = _server.Client();
         await s3.PutBucketAsync("grown");
