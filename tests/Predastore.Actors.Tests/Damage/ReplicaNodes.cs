@@ -75,6 +75,9 @@ internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisp
         await StartAsync();
         await UntilAsync("the first scrub, and a copy on the disks", () => _nodes.All(node => ScrubOf(node) is not null)
             && this[1].Jobs.States.Any(job => job.Progress?.Text.Contains("up to date on disk 1, 2") == true));
+
+        // The disks did not exist when the replica began, so a job makes its mirrors, one after the other.
+        await UntilAsync("the mirrors", () => !mirrors || this[1].Reports.Own().Replica.Copies == 3);
         while (_buckets < 45)
             await WriteAsync();
         await UntilAsync("cut journals", () => _nodes.All(node => IsCut(this[$"db-{node.Node}/journal"])));
