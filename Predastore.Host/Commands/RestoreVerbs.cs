@@ -35,8 +35,8 @@ internal static class RestoreVerbs
                 + "them. Its policy and other settings are not restored.");
         Option<bool> current = new("--make-current")
         {
-            Description = "If an object was overwritten or deleted after the snapshot, make a copy of the restored version "
-                + "current. Without versioning, this overwrites the newer object.",
+            Description = "If a key has a newer version or a delete marker, make a copy of the restored version current. "
+                + "A missing object comes back without this. Without versioning, this overwrites the newer object.",
         };
         var command = new Command("object", "Restore objects into the running cluster, with their version IDs and times.")
         {

@@ -16,7 +16,7 @@ public static class MigrationActions
         [
             Remote,
             Buckets,
-            new("--account ID", "The account. Default: the first account of the cluster file."),
+            new("--account ID", "The account. Default: the store's first account."),
             Rate,
             new("--no-users", "Do not import MinIO's users, keys, groups and policies."),
             new("--root-user NAME", "MinIO's root user. Its service accounts become keys with full access to the account."),

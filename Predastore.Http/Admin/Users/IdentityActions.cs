@@ -46,7 +46,7 @@ public static class IdentityActions
         Needs = ["admin:ExplainAccess"],
         Flags =
         [
-            new("--account ID", "The account. Default: the first account of the cluster file."),
+            new("--account ID", "The account. Default: the store's first account."),
             new("--user NAME", "The user who sends the request. Default: the account's root.") { RefusesEmpty = true },
             new("--key ID", "An access key instead of a user.") { RefusesEmpty = true },
             new("--session-token TOKEN", "The token, if the access key is temporary.") { RefusesEmpty = true },
@@ -85,7 +85,7 @@ public static class IdentityActions
 /// <summary>A call of an IAM action, or of an admin-only identity action, in any account.</summary>
 public sealed record IdentityCall
 {
-    /// <summary>The account ID. Default: the first account of the cluster file.</summary>
+    /// <summary>The account ID. Default: the store's first account.</summary>
     public string? Account { get; init; }
 
     /// <summary>The action, such as <c>CreateUser</c> or <c>AddUser</c>.</summary>
@@ -102,7 +102,7 @@ public sealed record IdentityAnswer(JsonObject Result);
 /// <summary>Asks whether a caller may perform an action, and why.</summary>
 public sealed record AccessQuestion
 {
-    /// <summary>The account of the user. Default: the first account of the cluster file.</summary>
+    /// <summary>The account of the user. Default: the store's first account.</summary>
     public string? Account { get; init; }
 
     /// <summary>A user name. Default: the root of the account.</summary>

@@ -101,7 +101,7 @@ public sealed record ImportedBucket : ImportedItem
 /// <summary>The items to import.</summary>
 public sealed record ImportRequest
 {
-    /// <summary>The account that receives them. Default: the first account of the cluster file.</summary>
+    /// <summary>The account that receives them. Default: the store's first account.</summary>
     public string? Account { get; init; }
 
     /// <summary>True to change nothing and only report what would happen.</summary>

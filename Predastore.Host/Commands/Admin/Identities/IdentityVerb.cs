@@ -14,7 +14,7 @@ internal static class IdentityVerb
     /// <summary>The account that a verb is about.</summary>
     public static Option<string?> Account() => new("--account")
     {
-        Description = "The account. Default: the first account of the cluster file.", HelpName = "ID",
+        Description = "The account. Default: the store's first account.", HelpName = "ID",
     };
 
     /// <param name="verb">Name on the command line.</param>
