@@ -141,8 +141,7 @@ internal sealed class BucketCommands(CommandContext context)
     {
         Option<TimeSpan?> wait = DurationOption.Create("--wait", "Retry this long, like 2m, while no node is available.");
         command.Options.Add(wait);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             using var session = new S3Session(target.Read(flags, context), context.Time, cancel)

@@ -44,8 +44,7 @@ internal sealed class GrowFinishCommand(CommandContext context, StatusTarget tar
         {
             shards, fewer, timeout,
         };
-        var flags = new TargetOptions();
-        flags.AddTo(command);
+        var flags = new TargetOptions(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             ClusterFile file = ClusterFile.Load(

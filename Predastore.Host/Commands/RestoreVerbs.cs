@@ -42,8 +42,7 @@ internal static class RestoreVerbs
         {
             from, at, bucket, key, prefix, all, to, create, current,
         };
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
         {
             bool[] given = [flags.GetValue(key) is not null, flags.GetValue(prefix) is not null, flags.GetValue(all)];

@@ -14,7 +14,7 @@ internal static class StatusCommand
     public static Command Create(CommandContext context)
     {
         var command = new Command("status", "Show the health of a cluster: problems first, then a summary of its nodes and disks.");
-        var target = new TargetOptions();
+        var target = new TargetOptions(command);
         Option<bool> json = CommonOptions.Json();
         Option<bool> verbose = new("--verbose", "-v")
         {
@@ -27,7 +27,6 @@ internal static class StatusCommand
             HelpName = "STATE",
         };
         failIf.AcceptOnlyFromAmong([.. ClusterHealth.Words.Skip(1)]);
-        target.AddTo(command);
         command.Options.Add(verbose);
         command.Options.Add(json);
         command.Options.Add(failIf);

@@ -39,13 +39,8 @@ internal sealed class TargetOptions
         Description = "Allow plain HTTP to another machine. An eavesdropper can then read responses, and replay requests for 15 minutes.",
     };
 
-    /// <summary>The options that <see cref="AddTo"/> has added to a command; none if it contacts no cluster.</summary>
-    public static IEnumerable<Option> Of(Command command) => command.Options.Any(option => option.Name == "--profile")
-        ? command.Options.Where(
-            option => option.Name is "--profile" or "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
-        : [];
-
-    public void AddTo(Command command)
+    /// <summary>Adds the flags to a command.</summary>
+    public TargetOptions(Command command)
     {
         command.Options.Add(_profile);
         command.Options.Add(_config);
@@ -55,6 +50,12 @@ internal sealed class TargetOptions
         command.Options.Add(_ca);
         command.Options.Add(_http);
     }
+
+    /// <summary>These options of a command; none if it contacts no cluster.</summary>
+    public static IEnumerable<Option> Of(Command command) => command.Options.Any(option => option.Name == "--profile")
+        ? command.Options.Where(
+            option => option.Name is "--profile" or "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
+        : [];
 
     /// <summary>The cluster file of <c>--config</c> or of the profile; null if there is none.</summary>
     public string? ConfigOf(ParseResult result, CommandContext context)

@@ -21,8 +21,7 @@ internal static class AdminDialog
         var declared = new RequestOptions(action, context.Time);
         foreach (Option option in declared.Options.Concat(options))
             command.Options.Add(option);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.Options.Add(json);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {

@@ -65,9 +65,8 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
         var declared = new RequestOptions(Action, context.Time, Flags);
         foreach (Option option in declared.Options.Concat(Options))
             command.Options.Add(option);
-        var target = new TargetOptions();
+        var target = new TargetOptions(command);
         Option<bool> json = CommonOptions.Json();
-        target.AddTo(command);
         command.Options.Add(json);
         Option<double> timeout = new("--timeout")
         {

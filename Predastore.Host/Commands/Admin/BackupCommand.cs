@@ -24,8 +24,7 @@ internal static class BackupCommand
         {
             repository, copyAll, output, metadataOnly,
         };
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         foreach (Command verb in RepositoryCommands.Create(context).Concat(ScheduleCommands.Create(context)))
             command.Subcommands.Add(verb);
         command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () => (result.GetValue(repository), result.GetValue(output)) switch

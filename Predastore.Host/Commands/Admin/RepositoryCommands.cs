@@ -41,8 +41,7 @@ internal static class RepositoryCommands
     {
         Option<string> location = RepositoryOptions.Location("--repository", isRequired: false);
         command.Options.Insert(0, location);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => RepositoryOptions.GuardAsync(context, async () =>
         {
             string? named = flags.GetValue(location);

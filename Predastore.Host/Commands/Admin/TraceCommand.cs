@@ -29,8 +29,7 @@ internal static class TraceCommand
         var declared = new RequestOptions(TraceActions.Watch, context.Time);
         foreach (Option option in declared.Options)
             command.Options.Add(option);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             using var session = new AdminSession(target.Read(result, context), context.Time, AnswerMax);

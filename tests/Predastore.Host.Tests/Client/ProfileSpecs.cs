@@ -153,8 +153,8 @@ public sealed class ProfileSpecs : IDisposable
     {
         foreach (string[] pair in variables.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => one.Split('=')))
             _runner.Environment[pair[0]] = pair[1];
-        (var command, var options) = (new Command("test"), new TargetOptions());
-        options.AddTo(command);
+        var command = new Command("test");
+        var options = new TargetOptions(command);
         return options.Read(command.Parse(flags), _runner.Context);
     }
 }

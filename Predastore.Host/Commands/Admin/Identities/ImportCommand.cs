@@ -33,8 +33,7 @@ internal static class ImportCommand
         {
             iam, buckets, dryRun, replace, noQuotas, root, account, json,
         };
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((result, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             StatusTarget whom = target.Read(result, context);

@@ -25,8 +25,7 @@ internal static class MigrationFinishCommand
         var command = new Command("finish", MigrationActions.Finish.Description);
         foreach (Option option in declared.Options.Concat([wait, timeout, json]))
             command.Options.Add(option);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             if (flags.GetValue(timeout) is not null && !flags.GetValue(wait))

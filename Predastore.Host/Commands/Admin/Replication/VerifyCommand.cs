@@ -29,8 +29,7 @@ internal static class VerifyCommand
         var command = new Command("verify", ReplicationActions.Verify.Description);
         foreach (Option option in declared.Options.Concat([wait, timeout, json]))
             command.Options.Add(option);
-        var target = new TargetOptions();
-        target.AddTo(command);
+        var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
         {
             bool waits = flags.GetValue(wait);
