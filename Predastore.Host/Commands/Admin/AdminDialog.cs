@@ -9,7 +9,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary>Creates an admin command that calls several actions, for example to confirm or to poll.</summary>
 internal static class AdminDialog
 {
-    public delegate Task Work<TRequest>(
+    public delegate Task<ExitCode> Work<TRequest>(
         StatusTarget cluster, bool isJson, TRequest request, ParseResult flags, CancellationToken cancel);
 
     /// <summary>It has the flags that the contract declares, and these options.</summary>
@@ -19,15 +19,18 @@ internal static class AdminDialog
         Option<bool> json = CommonOptions.Json();
         var command = new Command(name, action.Description);
         var declared = new RequestOptions(action, context.Time);
-        foreach (Option option in declared.Options.Concat(options))
+        foreach (Option option in declared.Options.Concat([.. options, json]))
             command.Options.Add(option);
         var target = new TargetOptions(command);
-        command.Options.Add(json);
-        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
-        {
-            await run(target.Read(flags, context), flags.GetValue(json), declared.Read<TRequest>(flags), flags, cancel);
-            return ExitCode.Ok;
-        }));
+        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, ()
+            => run(target.Read(flags, context), flags.GetValue(json), declared.Read<TRequest>(flags), flags, cancel)));
         return command;
+    }
+
+    /// <summary>For work that reports every failure with an exception.</summary>
+    public static async Task<ExitCode> OkAfterAsync(Task work)
+    {
+        await work;
+        return ExitCode.Ok;
     }
 }

@@ -16,23 +16,16 @@ internal static class MigrationFinishCommand
 
     public static Command Create(CommandContext context)
     {
-        var declared = new RequestOptions(MigrationActions.Finish, context.Time);
         Option<bool> wait = CommonOptions.Switch(
             "--wait", "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
-        Option<bool> json = CommonOptions.Json();
-        var command = new Command("finish", MigrationActions.Finish.Description);
-        foreach (Option option in declared.Options.Concat([wait, timeout, json]))
-            command.Options.Add(option);
-        var target = new TargetOptions(command);
-        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
+        return AdminDialog.Command(
+            context, "finish", MigrationActions.Finish, [wait, timeout], async (cluster, isJson, finish, flags, cancel) =>
         {
             if (flags.GetValue(timeout) is not null && !flags.GetValue(wait))
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
-            StatusTarget cluster = target.Read(flags, context);
             var client = new AdminClient(context.Time);
-            MigrationFinish finish = declared.Read<MigrationFinish>(flags);
             var choice = new MigrationChoice(finish.Remote, finish.Buckets);
             MigrationStatus status = await client.RunAsync(
                 cluster, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
@@ -44,7 +37,7 @@ internal static class MigrationFinishCommand
             MigrationReport report = await MigrationActions.Report.CompleteAsync(
                 await AskAsync(MigrationActions.Report, first), first, page => AskAsync(MigrationActions.Report, page));
             Print(MigrationActions.Report, report, MigrationLines.Report);
-            if (failure is null && !flags.GetValue(json))
+            if (failure is null && !isJson)
                 context.Out.WriteLine("Earlier backups may lack these objects. Keep the source until a new backup is complete.");
             return failure is null ? ExitCode.Ok : throw new StartupException(failure, ExitCode.Refused);
 
@@ -53,14 +46,13 @@ internal static class MigrationFinishCommand
 
             ExitCode Print<T, TAnswer>(AdminContract<T, TAnswer> action, TAnswer answer, Action<CommandContext, TAnswer> show)
             {
-                if (flags.GetValue(json))
+                if (isJson)
                     context.Out.WriteLine(JsonSerializer.Serialize(answer, action.Answer));
                 else
                     show(context, answer);
                 return ExitCode.Ok;
             }
-        }));
-        return command;
+        });
     }
 
     /// <returns>Null once all migrations that were running at the start are done, else the reason why not.</returns>

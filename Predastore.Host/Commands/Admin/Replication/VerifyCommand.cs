@@ -17,27 +17,19 @@ internal static class VerifyCommand
 
     public static Command Create(CommandContext context)
     {
-        var declared = new RequestOptions(ReplicationActions.Verify, context.Time);
-        Option<bool> wait = new("--wait")
-        {
-            Description = "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
-                + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.",
-        };
+        Option<bool> wait = CommonOptions.Switch(
+            "--wait", "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
+            + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.");
         Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
         timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
-        Option<bool> json = CommonOptions.Json();
-        var command = new Command("verify", ReplicationActions.Verify.Description);
-        foreach (Option option in declared.Options.Concat([wait, timeout, json]))
-            command.Options.Add(option);
-        var target = new TargetOptions(command);
-        command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, async () =>
+        return AdminDialog.Command(
+            context, "verify", ReplicationActions.Verify, [wait, timeout], async (cluster, isJson, check, flags, cancel) =>
         {
             bool waits = flags.GetValue(wait);
             if (!waits && flags.GetValue(timeout) is not null)
                 throw new StartupException("--timeout requires --wait", ExitCode.Usage);
-            ReplicationCheck check = declared.Read<ReplicationCheck>(flags);
             var choice = new ReplicationChoice(check.Bucket, check.Remote);
-            (StatusTarget cluster, var client) = (target.Read(flags, context), new AdminClient(context.Time));
+            var client = new AdminClient(context.Time);
             ReplicationReport report = await CompareAsync(check.Repair);
             bool hasFailed = waits && report.Outgoing.Any(IsIncomplete);
             if (waits && check.Repair && report.Outgoing.Sum(one => one.Compared?.Mended) is > 0 and long sent)
@@ -49,7 +41,7 @@ internal static class VerifyCommand
                 hasFailed = report.Outgoing.Any(one => IsIncomplete(one) || one.Compared is { Mended: > 0 });
             }
 
-            if (flags.GetValue(json))
+            if (isJson)
                 context.Out.WriteLine(JsonSerializer.Serialize(report, ReplicationActions.Status.Answer));
             else
                 ReplicationLines.Status(context.Out, report);
@@ -65,8 +57,7 @@ internal static class VerifyCommand
                     ReplicationCommands.ChangeTimeout, cancel);
                 return waits ? await WaitAsync(StatusAsync, begun, flags.GetValue(timeout), context, cancel) : begun;
             }
-        }));
-        return command;
+        });
     }
 
     private static bool IsIncomplete(OutgoingReplication one)

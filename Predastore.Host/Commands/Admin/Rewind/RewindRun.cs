@@ -26,7 +26,7 @@ internal sealed class RewindRun(CommandContext context, StatusTarget cluster, bo
         CommandContext context, AdminContract<T, TAnswer> action, Option[] options, Func<RewindRun, T, ParseResult, Task> run,
         string? name = null)
         => AdminDialog.Command(context, name ?? action.Name.Split('/')[^1], action, options, (to, json, request, flags, cancel)
-            => run(new RewindRun(context, to, json, cancel), request, flags));
+            => AdminDialog.OkAfterAsync(run(new RewindRun(context, to, json, cancel), request, flags)));
 
     public async Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
     {

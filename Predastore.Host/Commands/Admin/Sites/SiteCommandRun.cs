@@ -21,7 +21,7 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget cluste
         CommandContext context, string name, AdminContract<T, TAnswer> action, Option[] options,
         Func<SiteCommandRun, T, ParseResult, Task> run)
         => AdminDialog.Command(context, name, action, options, (cluster, isJson, request, flags, cancel)
-            => run(new SiteCommandRun(context, cluster, isJson, cancel), request, flags));
+            => AdminDialog.OkAfterAsync(run(new SiteCommandRun(context, cluster, isJson, cancel), request, flags)));
 
     public Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
         => _client.RunAsync(cluster, action, request, action.Changes ? ChangeTimeout : AdminClient.ActionTimeout, cancel);
