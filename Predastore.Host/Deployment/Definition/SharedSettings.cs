@@ -5,7 +5,6 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
-using static Predastore.Host.Config.TransportChoice;
 
 namespace Predastore.Host.Deployment.Definition;
 
@@ -19,8 +18,6 @@ namespace Predastore.Host.Deployment.Definition;
 internal sealed record SharedSettings(string Toml, string Source, string Revision)
 {
     private const int BytesMax = 16 << 10;
-    private const string NoCommonTransport = "The nodes restart one at a time, and those with quic cannot reach those with tls. "
-        + "Set kind = \"auto\" in [transport] first, and wait until 's3d status' no longer warns about the settings.";
 
     /// <summary>Those of a single server or a cluster file, until the operator sets some.</summary>
     public static readonly SharedSettings None = new("", "settings.toml", "");
@@ -75,10 +72,7 @@ internal sealed record SharedSettings(string Toml, string Source, string Revisio
         SharedSettings next = this with { Toml = change.Toml, Source = change.Proof is null ? Source : change.Path ?? Source };
         try
         {
-            (SettingValues before, SettingValues after) = (Values(), next.Values().Checked());
-            if ((before.Of(NodeSetting.TransportKind), after.Of(NodeSetting.TransportKind)) is (Quic, Tls) or (Tls, Quic))
-                throw new AdminException(AdminFault.Refused, NoCommonTransport);
-            if (GuardedChange(before, after) is { } guarded && change.Proof is null)
+            if (GuardedChange(Values(), next.Values().Checked()) is { } guarded && change.Proof is null)
             {
                 throw new AdminException(AdminFault.Refused, $"A change of {guarded} needs access to the files of a host. "
                     + "Run the command on a member host, and add --data-dir DIR or --encryption-key-file FILE.");

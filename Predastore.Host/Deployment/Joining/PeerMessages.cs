@@ -89,4 +89,8 @@ internal sealed record PeerResponse(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public NodeSettingsState? Settings { get; init; }
+
+    /// <summary>The transport that the node depends on at present; auto if it can do with either.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TransportChoice? Transport { get; init; }
 }

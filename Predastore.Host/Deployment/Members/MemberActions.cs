@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
@@ -7,6 +8,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Members;
 
@@ -35,6 +37,9 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             Settings = new NodeSettingsState(
                 member.Node, definition.Settings.Revision, [.. run.Own?.Overridden(definition.Settings) ?? []], run.Own?.File,
                 run.Applied(definition).NeedsRestart),
+            Transport = node.Transports.Any(to => to.Kind == TransportKind.Tls && member.View.Find(to.Peer.Node) is not null)
+                ? TransportChoice.Tls
+                : run.Plan.Transport,
         };
     }
 
@@ -46,6 +51,8 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
 
     private async Task<SettingsDocument> SetAsync(SettingsChange change, CancellationToken cancel)
     {
+        await _store.RefreshAsync(cancel);
+        await RequireTransportAsync(Apply(member.Definition).Values().Of(NodeSetting.TransportKind), cancel);
         return await DocumentOfAsync(await _store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel), cancel);
 
         SharedSettings Apply(ClusterDefinition known)
@@ -59,6 +66,21 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
 
             next.RequireLevel(node.Store.FeatureLevel);
             return next;
+        }
+    }
+
+    // The nodes restart one at a time, so the first one with the new transport must still reach all others.
+    private async Task RequireTransportAsync(TransportChoice kind, CancellationToken cancel)
+    {
+        if (kind == TransportChoice.Auto || kind == member.Definition.Settings.Values().Of(NodeSetting.TransportKind))
+            return;
+        uint?[] nodes = await AskAllAsync<uint?>(
+            new PeerRequest(Definition: member.Definition) { AsksSettings = true },
+            (number, reply) => reply.Transport == kind || reply.Transport == TransportChoice.Auto ? null : number, cancel);
+        if (nodes.Length > 1 && string.Join(", ", nodes.OfType<uint>().Order()) is { Length: > 0 } unable)
+        {
+            throw new AdminException(AdminFault.Refused, $"That transport would cut off nodes {unable}, which are down or use "
+                + "the other one. Apply kind = \"auto\" first, and check the transports with 's3d status --verbose'.");
         }
     }
 

@@ -49,9 +49,15 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         string audit = await _hosts.AdminAsync(3, "audit", "--json");
         Assert.All(["join cluster", "settings/set", "master-key/confirm-saved"], action => Assert.Contains(action, audit));
 
+        // These hosts each listen on one address, so they use TLS. The first one to restart with QUIC would be cut off.
+        string[] set = ["admin", "settings", "set", "--file", settings, "--endpoint", _hosts.Url(1)];
+        File.WriteAllText(settings, "[transport]\nkind = 'quic'\n");
+        CommandResult refused = await S3dProcess.RunAsync([.. set, "--data-dir", _hosts.Data(2)], _hosts.Variables);
+        Assert.Contains("nodes 1, 2, 3", refused.Error);
+        Assert.DoesNotContain("quic", await _hosts.AdminAsync(3, "settings", "show"));
+
         // Settings that no node can start with must not stop the cluster.
         File.WriteAllText(settings, "[s3]\ncert = \"missing.crt\"\nkey = \"missing.key\"\n");
-        string[] set = ["admin", "settings", "set", "--file", settings, "--endpoint", _hosts.Url(1)];
         Assert.Contains("--data-dir", (await S3dProcess.RunAsync(set, _hosts.Variables)).Error);
         await _hosts.RunAsync([.. set, "--data-dir", _hosts.Data(2)]);
         await _hosts.StatusAsync(3, status

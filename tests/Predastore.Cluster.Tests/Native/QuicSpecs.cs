@@ -24,6 +24,23 @@ public sealed class QuicSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    public Task Shared_transport_should_be_refused_if_it_would_cut_nodes_off()
+        => ServerHosts.RunAsync(QuicOnly.Of(ClusterShape.Three), output, async cluster =>
+        {
+            string file = cluster.Files["shared.toml"];
+            string[] set =
+            [
+                "admin", "settings", "set", "--file", file, "--config", cluster.Files.ConfigFile,
+                "--tls-ca", cluster.Files.CaFile, "--encryption-key-file", cluster.Files.KeyFile,
+            ];
+            await File.WriteAllTextAsync(file, "[transport]\nkind = 'tls'\n");
+            Assert.Contains("nodes 1, 2, 3", (await S3dProcess.RunAsync(set)).Error);
+
+            await File.WriteAllTextAsync(file, "[transport]\nkind = 'quic'\n");
+            Assert.Contains("The settings are stored", (await S3dProcess.RunAsync(set)).Output);
+        });
+
+    [SkippableFact]
     public async Task Host_without_the_library_should_reject_shared_settings_that_require_quic()
     {
         Skip.If(QuicSupport.IsSupported, "it needs a machine without the native library libmsquic");

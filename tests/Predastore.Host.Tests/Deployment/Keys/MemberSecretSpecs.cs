@@ -143,23 +143,6 @@ public sealed class MemberSecretSpecs
         Assert.Contains("--data-dir", Refusal(new(Table + before, "/settings.toml", ""), new(Table + after)));
     }
 
-    [Theory]
-    [InlineData("quic", "tls")]
-    [InlineData("tls", "quic")]
-    public void Transport_should_change_only_by_way_of_auto(string before, string after)
-    {
-        var settings = new SharedSettings($"[transport]\nkind = '{before}'", "/settings.toml", "");
-
-        Assert.Contains("kind = \"auto\"", Assert.Throws<AdminException>(() => Set(settings, after)).Message);
-        Assert.Contains(after, Set(Set(settings, "auto"), after).Toml);
-
-        SharedSettings Set(SharedSettings old, string kind)
-        {
-            var change = new SettingsChange($"[transport]\nkind = '{kind}'", old.Revision);
-            return old.Apply(change with { Proof = SharedSettings.ProofOf(change, _authority) }, _authority);
-        }
-    }
-
     private string Refusal(SharedSettings settings, SettingsChange change)
         => Assert.Throws<AdminException>(() => settings.Apply(change, _authority)).Message;
 }
