@@ -27,6 +27,7 @@ public sealed class ClusterNode : IAsyncDisposable
     private readonly DiskPhase _disks;
     private readonly NodeRewind _rewind;
     private readonly Meter _meter;
+    private readonly long _startedMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
     private readonly CancellationTokenSource _stopping;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _running = Task.CompletedTask;
@@ -275,6 +276,7 @@ public sealed class ClusterNode : IAsyncDisposable
             Serving = Maintenance.GateServes,
             Maintenance = Maintenance.Report(),
             ClockMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
+            StartedMs = _startedMs,
             Stopping = IsLeaving,
             FileDigest = _local.Addresses.File.Digest,
             CertificateEndsMs = _local.Settings.System.Trust is { } trust ? new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeMilliseconds() : 0,

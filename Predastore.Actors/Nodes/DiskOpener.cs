@@ -19,6 +19,8 @@ internal sealed class DiskOpener(
     public LiveMap<DiskPath> Paths { get; } = new(settings.StorageFolders.ToDictionary(
         entry => entry.Key, entry => new DiskPath(entry.Key, entry.Value, settings.IndexFolders.GetValueOrDefault(entry.Key))));
 
+    public DriveNotes Drives { get; } = new(disk, settings.NodeFolder);
+
     public DiskFinder FinderOf(Guid clusterId) => new(disk, clusterId, Paths);
 
     /// <summary>True if the node was started with <c>--new-disk</c> for a storage id.</summary>
@@ -79,8 +81,9 @@ internal sealed class DiskOpener(
     {
         string folder = path.Folder;
         var queue = DiskQueue.Of(folder);
-        (DiskIdentity identity, bool empty) = await queue.Call(
-            () => (Identify(clusterId, storageId, folder), _places.IsEmpty(folder))).ConfigureAwait(false);
+        (DiskIdentity identity, bool empty, Drive drive) = await queue.Call(
+            () => (Identify(clusterId, storageId, folder), _places.IsEmpty(folder), MountTable.Read().DriveOf(folder)))
+            .ConfigureAwait(false);
         try
         {
             await registrar.JoinAsync(identity, folder, empty, replaces, cancel).ConfigureAwait(false);
@@ -95,6 +98,7 @@ internal sealed class DiskOpener(
         try
         {
             _places.Note(identity with { Number = path.Id }, folder);
+            Drives.Note(storageId, drive.Serial);
         }
         catch (IOException error)
         {
@@ -108,6 +112,7 @@ internal sealed class DiskOpener(
             Folder = folder,
             Uuid = identity.DiskUuid,
             FileSystem = MountTable.Read().FileSystemOf(folder),
+            Drive = drive,
         }).ConfigureAwait(false);
 
         // Segments are missing. Only a scrub queues their shards for healing.
@@ -169,6 +174,7 @@ internal sealed class DiskOpener(
             Folder = closed.Folder,
             Uuid = closed.Uuid,
             FileSystem = MountTable.Read().FileSystemOf(closed.Folder),
+            Drive = MountTable.Read().DriveOf(closed.Folder),
         };
 
     private SegmentStore OpenAnew(string folder, StoreTrouble trouble, DiskHealth health)

@@ -14,6 +14,9 @@ internal sealed class DiskTries(uint storageId, TimeProvider time)
 
     public uint StorageId => storageId;
 
+    /// <summary>Where the disk was last open; empty before that.</summary>
+    public string LastFolder { get; set; } = "";
+
     /// <summary>True if the cluster file has got the entry while the node ran.</summary>
     public bool IsAdded { get; init; }
 

@@ -151,6 +151,7 @@ internal sealed partial class NodeDisks
 
     private async Task<OpenDisk> JoinAsync(DiskTries tries, bool renews, string? vanished)
     {
+        opener.Drives.Recall(tries.StorageId);
         if (opener.WhyFenced(tries.StorageId) is { } fence)
             throw new DiskAbsentException(fence);
         (DiskFinder finder, Guid clusterId, Registrar registrar) = _cluster!.Value;
@@ -207,7 +208,7 @@ internal sealed partial class NodeDisks
                 _opened[tries.StorageId] = disk;
                 if (tries.Failure is not null)
                     Log.InService(log, tries.StorageId, disk.Folder);
-                tries.Failure = null;
+                (tries.Failure, tries.LastFolder) = (null, disk.Folder);
                 tries.End(serves: true);
                 return;
             }

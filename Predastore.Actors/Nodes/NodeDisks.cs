@@ -72,8 +72,12 @@ internal sealed partial class NodeDisks(
         [
             .. opened.OrderBy(disk => disk.Key).Select(disk => Report(disk.Key, disk.Value)),
             .. _tries.Values.Where(disk => !opened.ContainsKey(disk.StorageId))
-                .Select(disk => (Id: disk.StorageId, disk.Failure)).Where(disk => disk.Failure is not null)
-                .Select(disk => new StorageReport { Id = disk.Id, Space = DiskStates.Normal, Failure = disk.Failure }),
+                .Select(disk => (Id: disk.StorageId, disk.Failure, disk.LastFolder)).Where(disk => disk.Failure is not null)
+                .Select(disk => new StorageReport
+                {
+                    Id = disk.Id, Space = DiskStates.Normal, Failure = disk.Failure, Folder = disk.LastFolder,
+                    Serial = opener.Drives.SerialOf(disk.Id),
+                }),
         ];
     }
 
@@ -159,6 +163,9 @@ internal sealed partial class NodeDisks(
             BytesReclaimable = stats.ReclaimableBytes,
             Shards = stats.Shards,
             FileSystem = disk.FileSystem,
+            Folder = disk.Folder,
+            Device = disk.Drive.Device,
+            Serial = disk.Drive.Serial,
             FencedSegments = (uint)stats.FencedSegments,
             Failure = stats.Failure ?? "",
             Scrub = scrubs.Report(id),

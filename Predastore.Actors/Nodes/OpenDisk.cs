@@ -40,6 +40,8 @@ internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
     /// <summary>Names its file system.</summary>
     public string FileSystem { get; init; } = "";
 
+    public Drive Drive { get; init; } = Drive.Unknown;
+
     /// <summary>Where all of its actors run; null before they do.</summary>
     public ActorSystem? System { get; private set; }
 

@@ -53,6 +53,9 @@ internal sealed record InputFacts(string StartedAs)
     /// <summary>False if no other node can exist until a restart.</summary>
     public bool OpensPeerPorts { get; init; } = true;
 
+    /// <summary>The name of a node whose address only stands in for one, because it has no peers; else null.</summary>
+    public string? MachineName { get; init; }
+
     /// <summary>True if the node is ready only once it has created its buckets.</summary>
     public bool AwaitsBuckets { get; init; }
 

@@ -101,6 +101,8 @@ internal static class ClusterStatusOf
             ? new ReplicaStatus(replica.Role, replica.Term, replica.Commit, replica.Applied)
             : null)
         {
+            Name = inputs.NamesIn(map).OfNode(number),
+            StartedAt = report?.StartedMs is > 0 and var started ? DateTimeOffset.FromUnixTimeMilliseconds(started) : null,
             Version = report?.Version is { Length: > 0 } version ? version : null,
             // A program that knows only the first level leaves the range out.
             LevelMin = report is null ? null : Math.Max(report.LevelMin, 1),
@@ -146,6 +148,10 @@ internal static class ClusterStatusOf
             id, node, state, open?.BytesTotal, open?.BytesFree, open?.BytesLive, open?.Shards,
             (int?)member?.Weight ?? entry?.Weight ?? 0, member?.Zone ?? entry?.Zone ?? "")
         {
+            Name = inputs.NamesIn(map).OfDisk(id, node),
+            Path = inputs.NamesIn(map).PathOf(id),
+            Device = disk?.Device is { Length: > 0 } device ? device : null,
+            Serial = disk?.Serial is { Length: > 0 } serial ? serial : null,
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
             Unused = inputs.View is { } view && member is null && view.Use.GetValueOrDefault(id) == 0,
             FileSystem = open?.FileSystem is { Length: > 0 } shared ? shared : null,

@@ -5,6 +5,7 @@ using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Rewind;
 using Predastore.Actors.Space;
 using Predastore.Actors.Topology;
+using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Http.Admin.Replication;
 
@@ -71,6 +72,9 @@ internal sealed record StatusInputs
 
     /// <summary>Who votes, as the best replica knows it; empty if none answers.</summary>
     public Membership Members => Membership.From(BestReplica?.Members);
+
+    /// <summary>The names of the nodes and disks.</summary>
+    public ClusterNames NamesIn(ClusterMap map) => new(map, Facts, Reports.Values);
 
     /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
     public bool Votes(ReplicaId voter) => Reports.TryGetValue(voter.Node, out NodeReport? report)

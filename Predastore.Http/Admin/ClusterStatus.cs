@@ -113,6 +113,12 @@ public sealed record RingStatus(ulong Epoch, int Data, int Parity)
 /// <param name="Replica">Its metadata replica; null if the node has none or is unreachable.</param>
 public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Roles, string State, ReplicaStatus? Replica)
 {
+    /// <summary>Its host, such as <c>host2</c>, with the peer port if the host has several nodes. Commands accept it.</summary>
+    public string Name { get => field ?? (Host.LastIndexOf(':') is > 0 and int port ? Host[..port] : Host); init; }
+
+    /// <summary>When it started; null if the node is unreachable or too old to report it.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
+
     /// <summary>Its s3d version; null if the node is unreachable or too old to report it.</summary>
     public string? Version { get; init; }
 
@@ -169,6 +175,18 @@ public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, u
 public sealed record StorageStatus(
     uint Id, uint Node, string State, long? BytesTotal, long? BytesFree, long? BytesLive, long? Shards, int Weight, string Zone)
 {
+    /// <summary>The name of its node and its directory, such as <c>host2:/mnt/disk2</c>. Commands accept it.</summary>
+    public string Name { get => field ?? $"disk-{Id}"; init; }
+
+    /// <summary>Its directory; null if no list of disks has it any more.</summary>
+    public string? Path { get; init; }
+
+    /// <summary>Its block device, such as <c>/dev/sdb1</c>; null if the disk is not open, or has none.</summary>
+    public string? Device { get; init; }
+
+    /// <summary>The serial number of its drive, also after the drive has failed; null if unknown. A volume may have several.</summary>
+    public string? Serial { get; init; }
+
     /// <summary>Its scrub status; null if the disk is unreachable.</summary>
     public ScrubStatus? Scrub { get; init; }
 

@@ -58,9 +58,13 @@ public sealed partial class MountTable(string mountInfo, string fstab)
         return string.Join(' ', mount.Concat(files.Where(File.Exists).Select(TextOf)));
     }
 
+    /// <summary>The hardware below a folder. See <see cref="Drive.Of"/> for the thread to call this on.</summary>
+    public Drive DriveOf(string folder) => MountOf(Resolve(folder, LinksMax)) is { } mount
+        ? Drive.Of(mount[2], mount.SkipWhile(field => field != "-").ElementAtOrDefault(2) ?? "")
+        : Drive.Unknown;
+
     private string[]? MountOf(string path)
     {
-
         // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the
         // other.
         return Lines(mountInfo)

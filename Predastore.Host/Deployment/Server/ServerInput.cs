@@ -15,7 +15,8 @@ namespace Predastore.Host.Deployment.Server;
 internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAddress address) : MemberInput
 {
     public static readonly InputFacts OfMember = new("server-cluster") { AwaitsBuckets = true };
-    public static readonly InputFacts OfSingleServer = OfMember with { StartedAs = "server", OpensPeerPorts = false };
+    public static readonly InputFacts OfSingleServer
+        = OfMember with { StartedAs = "server", OpensPeerPorts = false, MachineName = Environment.MachineName };
 
     private readonly MemberDirectories _directories = new(storage.Own);
 
