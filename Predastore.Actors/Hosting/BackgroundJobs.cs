@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Problems;
 
 namespace Predastore.Actors.Hosting;
 
@@ -27,10 +28,12 @@ public sealed class BackgroundJobs(ILogger log, TimeProvider time)
     /// <summary>All jobs of this node, by name.</summary>
     public IEnumerable<JobState> States => _jobs.Select(job => job.Value()).OrderBy(job => job.Name, StringComparer.Ordinal);
 
-    /// <summary>One sentence for each job that is failing.</summary>
-    public IEnumerable<string> Troubles
-        => States.Where(job => job.IsFailing).Select(job =>
-            $"the background job '{job.Name}' is failing and will be retried: {job.LastFault}");
+    /// <summary>One for each job that is failing.</summary>
+    public IEnumerable<Problem> Problems
+        => from job in States
+           where job.IsFailing
+           let message = $"the background job '{job.Name}' is failing and will be retried: {job.LastFault}"
+           select job.Failure?.Invoke(message) ?? ProblemKinds.JobFails.OfThisNode(message, job.Name);
 
     internal JobTimer Timer { get; } = new(time);
 

@@ -1,3 +1,5 @@
+using Predastore.Actors.Problems;
+
 namespace Predastore.Actors.Hosting;
 
 /// <summary>Where the rounds of a job run.</summary>
@@ -34,6 +36,9 @@ public sealed record Job(string Name, JobEffects Effects, TimeSpan Pause, Func<J
     /// A round walks from <see cref="JobRound.Cursor"/> to the end, and the next one starts at the beginning.
     /// </summary>
     public string? CursorName { get; init; }
+
+    /// <summary>Makes the problem from a message while the job fails; null for the usual problem of a failing job.</summary>
+    public Func<string, Problem>? Failure { get; init; }
 
     internal bool IsLoop { get; private init; }
 

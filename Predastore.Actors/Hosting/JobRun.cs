@@ -13,7 +13,7 @@ internal sealed partial class JobRun(Job job, BackgroundJobs host, ILogger log, 
     // A loop has no rounds that could succeed. It works again once it has run this long.
     private static readonly TimeSpan ProvenAfter = TimeSpan.FromMinutes(2);
 
-    private volatile JobState _state = new(job.Name, job.Place);
+    private volatile JobState _state = new(job.Name, job.Place) { Failure = job.Failure };
     private readonly HashSet<Type> _loggedTypes = [];
     private long _loggedAt;
     private (ulong Changes, long Since, TimeSpan Max)? _awaited;

@@ -1,3 +1,5 @@
+using Predastore.Actors.Problems;
+
 namespace Predastore.Actors.Hosting;
 
 /// <summary>How a job stands on this node.</summary>
@@ -33,6 +35,8 @@ public sealed record JobState(string Name, JobPlace Place)
 
     /// <summary>When that was, in Unix milliseconds; 0 before the first.</summary>
     public long LastFaultMs { get; init; }
+
+    internal Func<string, Problem>? Failure { get; init; }
 
     internal string Phase { get; init; } = Idle;
 

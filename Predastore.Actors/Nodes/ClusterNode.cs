@@ -45,7 +45,7 @@ public sealed class ClusterNode : IAsyncDisposable
         Masters = new NodeMasterKeys(local.Masters, layer, replica, peers, local.Logger);
         Backups = new NodeBackups(Node, replica, disks.CopySource, layer, local.Masters);
         Reports = new NodeReports(peers, layer, local.Addresses, Report);
-        Reports.AddWarnings(() => Jobs.Troubles.Concat(disks.Copies.Warnings));
+        Reports.AddProblems(() => Jobs.Problems.Concat(disks.Copies.Problems));
         Levels = new NodeLevels(metadata.Access, peers, Reports, Maintenance.Clock, local.Logger);
         _meter = new NodeMetrics(this, local.Settings, replica, layer.Maintenance.Progress).MakeMeter();
         Jobs.Observe(_meter);

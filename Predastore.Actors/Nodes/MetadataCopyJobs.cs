@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.MetadataCopies;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
 
@@ -45,7 +46,8 @@ internal sealed class MetadataCopyJobs : IMetadataCopies, IDisposable
     /// <inheritdoc cref="MetadataCopyWorker.NeededKeys"/>
     public IReadOnlyList<ulong> NeededKeys => _worker.NeededKeys;
 
-    public IEnumerable<string> Warnings => _distribution.Warning is { } warning ? [warning] : [];
+    public IEnumerable<Problem> Problems
+        => _distribution.Warning is { } warning ? [ProblemKinds.MetadataCopiesMissing.Of(ProblemKinds.OfMetadata, warning)] : [];
 
     // Null while this node must not write copies.
     private ClusterView? Cluster

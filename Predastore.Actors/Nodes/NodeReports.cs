@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 
 namespace Predastore.Actors.Nodes;
 
@@ -15,7 +16,7 @@ public sealed class NodeReports
     private readonly ObjectLayer _objects;
     private readonly NodeAddresses _addresses;
     private readonly Func<NodeReport> _own;
-    private readonly ConcurrentQueue<Func<IEnumerable<string>>> _warnings = [];
+    private readonly ConcurrentQueue<Func<IEnumerable<Problem>>> _problems = [];
 
     internal NodeReports(NodePeers peers, ObjectLayer objects, NodeAddresses addresses, Func<NodeReport> own)
     {
@@ -36,7 +37,8 @@ public sealed class NodeReports
     public NodeReport Own()
     {
         NodeReport report = _own();
-        report.Warnings.AddRange(_warnings.SelectMany(source => source()));
+        report.Problems.AddRange(_problems.SelectMany(source => source()).Select(Of));
+        report.Warnings.AddRange(report.Problems.Where(one => one.Severity != Severity.Notice).Select(one => one.Message));
         return report;
     }
 
@@ -55,8 +57,8 @@ public sealed class NodeReports
         return response;
     }
 
-    /// <summary>Lets a part of this node put sentences into the status of the cluster.</summary>
-    public void AddWarnings(Func<IEnumerable<string>> source) => _warnings.Enqueue(source);
+    /// <summary>Lets a part of this node put problems into the status of the cluster.</summary>
+    public void AddProblems(Func<IEnumerable<Problem>> source) => _problems.Enqueue(source);
 
     /// <summary>What another node says of itself; null if it does not answer within two seconds.</summary>
     public Task<NodeReport?> OfAsync(uint node, CancellationToken cancel)
@@ -90,5 +92,15 @@ public sealed class NodeReports
         Faults = job.Faults,
         LastFault = job.LastFault,
         LastFaultMs = job.LastFaultMs,
+    };
+
+    private static ProblemReport Of(Problem problem) => new()
+    {
+        Code = problem.Code,
+        Severity = problem.Severity,
+        Subject = problem.Subject,
+        Message = problem.Message,
+        Command = problem.Command,
+        IsOfNode = problem.Node is not null,
     };
 }

@@ -18,7 +18,7 @@ internal static class SiteClient
         this SiteContext context, SiteView view, SiteCall call, CancellationToken cancel)
     {
         if (view.IsIsolated)
-            throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Isolated);
+            throw new ReplicationException(ReplicationFaultKind.Role, RollbackProblems.Isolated);
 
         SiteResponse response = await context.CallAsync(view, view.Page.Remote, call, cancel).ConfigureAwait(false);
         if (response.State.ClusterId != view.Row.PeerCluster || response.State.Role == SiteRole.SiteNone)

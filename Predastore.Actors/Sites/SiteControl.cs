@@ -141,7 +141,7 @@ public sealed partial class SiteControl(SiteContext context)
             .ConfigureAwait(false);
         if (response.State.Origin != view.Row.PeerOrigin)
             return "The standby was restored or rolled back. Wait until 's3d admin site status' shows that it has caught up.";
-        if (!options.Force && RecoveryWarnings.Unverified(view) is { } unverified)
+        if (!options.Force && RollbackProblems.Unverified(view) is { } unverified)
             return $"{unverified} With --force, deleted objects may reappear.";
 
         // The flags are ignored, because --force accepts an unverified standby but never one that is too far behind.

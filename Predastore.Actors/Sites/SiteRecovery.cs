@@ -11,7 +11,7 @@ namespace Predastore.Actors.Sites;
 internal static class SiteRecovery
 {
     public static HistorySource HistoryOf(this SiteContext context, SiteView view) => view.IsIsolated
-        ? throw new ReplicationException(ReplicationFaultKind.Role, RecoveryWarnings.Isolated)
+        ? throw new ReplicationException(ReplicationFaultKind.Role, RollbackProblems.Isolated)
         : new(context.Store, view.Page.Remote, context.Open(view.Page.Remote), context.Time);
 
     /// <summary>Allows a site under a safety hold to contact the other site.</summary>

@@ -65,7 +65,7 @@ public sealed class SiteSender(SiteContext context)
     private async Task<PeerHealth> StepAsync(SiteView view, JobRound round) => view.Row switch
     {
         { Role: SiteRole.SiteDraining } => await DrainAsync(view, round).ConfigureAwait(false),
-        { Rejoin: RejoinPhase.RejoinOpen } when view.IsIsolated => PeerHealth.Of(RecoveryWarnings.Isolated),
+        { Rejoin: RejoinPhase.RejoinOpen } when view.IsIsolated => PeerHealth.Of(RollbackProblems.Isolated),
         _ when view.IsIsolated => PeerHealth.NoProblem,
         { Role: SiteRole.SitePrimary } when view.IsRestored || view.Row.Rejoin != RejoinPhase.RejoinNone
             => await AwaitStandbyAsync(view, round).ConfigureAwait(false),

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Problems;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
@@ -10,7 +11,7 @@ namespace Predastore.Actors.Sites;
 /// <param name="ReadMs">A time before the query.</param>
 public sealed record SiteView(QueryResult Result, long ReadMs)
 {
-    private const long SilenceMsMax = 30_000;
+    internal const long SilenceMsMax = 30_000;
 
     /// <summary>The site's row. Its role is none if the cluster has no second site.</summary>
     public SiteRow Row { get; } = Result.Site?.Row ?? new SiteRow();
@@ -66,37 +67,11 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
         _ => null,
     };
 
-    /// <summary>Problems that need an administrator's attention.</summary>
-    public IEnumerable<string> Warnings
-    {
-        get
-        {
-            if (Row.Role == SiteRole.SiteFormer)
-                yield return "The other site is now the primary, so this site accepts no writes. "
-                    + "Run 's3d admin site rejoin' on the primary.";
-            if (IsRestored)
-                yield return "This primary was restored from a backup, rolled back or cloned, and replicates nothing. The "
-                    + "standby may be newer, so run 's3d admin site failover' and 's3d admin site rejoin' on the standby. If the "
-                    + "standby is gone, or if this is a test copy, run 's3d admin site leave' on this site.";
-            if (Row is { Leads: true, Rejoin: RejoinPhase.RejoinAwaited })
-                yield return "This site currently has no standby. When the other site is back, run 's3d admin site rejoin' on "
-                    + "this site. If the other site has lost its data, run 's3d admin site leave', and join an empty cluster.";
-            if (Row.Problem.Length > 0)
-                yield return $"The other site {Row.Remote} has had a problem since {TimeText.Format(Row.ProblemSinceMs)}: "
-                    + Row.Problem;
-            if (Row.Follows && ReadMs - Row.HeardMs > SilenceMsMax)
-                yield return $"This standby has heard nothing from the primary since {TimeText.Format(Row.HeardMs)}.";
-            if (Row.Leads && Progress.Failing > 0)
-                yield return $"Versions that fail to replicate to the standby: {Progress.Failing}. {Progress.Error}".TrimEnd();
-            if (Row.Leads && !IsRestored && Progress.Paused > 0)
-                yield return $"Buckets whose replication to the standby is paused: {Progress.Paused}. "
-                    + "'s3d admin replication resume' resumes it.";
-            if (Row.Role != SiteRole.SiteNone && SiteDifference.All(this).Warning() is { } differences)
-                yield return differences;
-            foreach (string warning in RecoveryWarnings.Of(this).Concat(Page.Needs))
-                yield return warning;
-        }
-    }
+    /// <summary>What needs an administrator's attention.</summary>
+    public IEnumerable<Problem> Problems => SiteProblems.Of(this);
+
+    /// <summary>The messages of the problems.</summary>
+    public IEnumerable<string> Warnings => Problems.Select(problem => problem.Message);
 
     internal SitePage Page { get; } = Result.Site ?? new SitePage();
 

@@ -17,8 +17,9 @@ internal static class StatusSummary
     public static void Write(IAnsiConsole console, ClusterStatus status, bool isVerbose)
     {
         console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
-        foreach (string problem in status.Warnings.Concat(FailingJobs(status)).Concat(PausedJobs(status)))
-            console.MarkupLineInterpolated($"[yellow]! {problem}[/]");
+        ProblemLines.Write(console, status.Problems ?? []);
+        foreach (string line in PausedJobs(status))
+            console.MarkupLineInterpolated($"[yellow]! {line}[/]");
         console.WriteLine();
         foreach (string line in Overview(status).Concat(RewindSummaryText.Lines(status.Rewind)).Concat(BackgroundWork(status)))
             console.WriteLine(SafeText.Line(line));
@@ -35,16 +36,6 @@ internal static class StatusSummary
         console.Write(Nodes(status));
         console.WriteLine("Add --verbose for Raft, disks, certificates and background jobs.");
     }
-
-    // A node usually warns about its failing jobs itself, and then the job is not named twice.
-    private static IEnumerable<string> FailingJobs(ClusterStatus status)
-        => from node in status.Nodes
-           from job in node.Jobs ?? []
-           where job.State == JobState.Failing && !status.Warnings.Any(warning => IsAbout(warning, job))
-           select $"Node {node.Node}: the job '{job.Name}' is failing: {job.LastFault}.";
-
-    private static bool IsAbout(string warning, JobStatus job) => warning.Contains(job.Name, StringComparison.Ordinal)
-        && warning.Contains(job.LastFault ?? "", StringComparison.Ordinal);
 
     private static IEnumerable<string> PausedJobs(ClusterStatus status)
     {

@@ -1,10 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using Predastore.Actors.Problems;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
 
 namespace Predastore.Host.Commands;
 
@@ -34,11 +36,10 @@ internal static class StatusCommand
         {
             StatusTarget whom = target.Read(result, context);
             ClusterStatus status = await new StatusClient(context.Time).GetAsync(whom, cancellation);
-            // A node of an older version does not send the reasons.
-            if (status.Warnings.Count == 0)
-                status = HealthReasons.AddTo(status);
-            if (target.ConfigOf(result, context) is { } config)
-                status = status with { Warnings = [.. status.Warnings, .. SetupKeyFiles.Warnings(config, status.MasterKeys)] };
+            IEnumerable<string> outdated = target.ConfigOf(result, context) is { } config
+                ? SetupKeyFiles.Warnings(config, status.MasterKeys)
+                : [];
+            status = ProblemList.Completed(status, [.. outdated.Select(text => ProblemKinds.KeyMissing.Of("key files", text))]);
             if (result.GetValue(json))
                 context.Out.WriteLine(JsonSerializer.Serialize(status, ClusterStatusJson.Default.ClusterStatus));
             else

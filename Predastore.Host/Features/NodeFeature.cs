@@ -1,4 +1,5 @@
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Requests;
@@ -20,8 +21,8 @@ internal abstract class NodeFeature : IAsyncDisposable
 
     public static bool AreReady(NodeFeature[] features) => Array.TrueForAll(features, feature => feature.WaitsFor is null);
 
-    /// <summary>For the status. Each reads as the rest of a sentence that begins with "Node 1: ".</summary>
-    public virtual IEnumerable<string> Warnings() => [];
+    /// <summary>For the status. Each message reads as the rest of a sentence that begins with "Node 1: ".</summary>
+    public virtual IEnumerable<Problem> Problems() => [];
 
     /// <exception cref="StartupException">A file of the feature cannot be used.</exception>
     public virtual S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway;

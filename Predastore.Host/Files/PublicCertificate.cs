@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Shards.Transport;
 
@@ -38,22 +39,25 @@ internal sealed partial class PublicCertificate
     }
 
     /// <summary>What the status says of it.</summary>
-    public IEnumerable<string> Warnings(DateTimeOffset now)
+    public IEnumerable<Problem> Problems(DateTimeOffset now)
     {
         TimeSpan life = Ends - Context.TargetCertificate.NotBefore.ToUniversalTime();
         if (Ends - now < (life / 6 < EndsSoon ? life / 6 : EndsSoon))
         {
-            yield return $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}";
+            yield return ProblemKinds.CertificateExpiring.OfThisNode(
+                $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}", _files.Cert);
         }
 
         if (_loaded.Omitted is { } subject)
         {
-            yield return $"it does not send the certificate {subject} of {_files.Cert}, because that is too weak for OpenSSL, or "
-                + $"is outside the chain and {TlsEngines.Variable}=dotnet sends only one chain: remove it from the file";
+            yield return ProblemKinds.SettingsWrong.OfThisNode(
+                $"it does not send the certificate {subject} of {_files.Cert}, because that is too weak for OpenSSL, or "
+                + $"is outside the chain and {TlsEngines.Variable}=dotnet sends only one chain: remove it from the file",
+                _files.Cert);
         }
 
-        foreach (string warning in _others.SelectMany(other => other.Warnings(now)))
-            yield return warning;
+        foreach (Problem problem in _others.SelectMany(other => other.Problems(now)))
+            yield return problem;
     }
 
     /// <summary>Takes new files while the node runs.</summary>

@@ -38,7 +38,7 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     {
         (_context, _node, _features) = (context, context.Node, NodeFeatures.Of(context));
         _status = new NodeStatusSource(context.Cluster, _node);
-        _node.Reports.AddWarnings(() => [.. _features.SelectMany(feature => feature.Warnings())]);
+        _node.Reports.AddProblems(() => [.. _features.SelectMany(feature => feature.Problems())]);
         Completion = Task.WhenAny(_features.Select(feature => feature.Failure).OfType<Task>().Append(_node.Completion)).Unwrap();
     }
 

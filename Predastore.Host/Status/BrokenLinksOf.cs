@@ -1,6 +1,5 @@
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
-using Predastore.Shards;
 
 namespace Predastore.Host.Status;
 
@@ -25,11 +24,4 @@ internal static class BrokenLinksOf
         ];
         return links.Length > 0 ? links : null;
     }
-
-    public static IEnumerable<string> Warnings(ClusterStatus status)
-        => from link in status.BrokenLinks ?? []
-           group link.From by (link.To, link.Port, link.Address) into sources
-           select $"{Plural.Word(sources.Count(), "Node")} {string.Join(", ", sources)} cannot use the {sources.Key.Port} port "
-               + $"of node {sources.Key.To} ({sources.Key.Address}), although it is running: check the firewalls, and that the "
-               + "path carries packets of the full MTU.";
 }

@@ -5,6 +5,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Actors.Topology;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Status;
@@ -18,10 +19,7 @@ internal static class ClusterStatusOf
     public static ClusterStatus Make(ClusterMap map, StatusInputs inputs, IReadOnlyList<TransportStatus> transports)
     {
         ClusterStatus status = Figures(map, inputs, transports);
-        return HealthReasons.AddTo(status with
-        {
-            Warnings = [.. BrokenLinksOf.Warnings(status), .. StatusWarnings.Of(map, inputs), .. StatusWarnings.Uploads(status)],
-        });
+        return ProblemList.With(status, StatusProblems.Of(status, map, inputs));
     }
 
     private static ClusterStatus Figures(ClusterMap map, StatusInputs inputs, IReadOnlyList<TransportStatus> transports) => new()

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Predastore.Actors.Client;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Shards;
 using Predastore.Shards.Crypto;
@@ -12,18 +13,20 @@ internal static class FileWarnings
 {
     private const int LinesMax = 20;
 
-    public static IEnumerable<string> Of(StatusInputs inputs)
+    public static IEnumerable<Problem> Problems(StatusInputs inputs)
     {
         string[] lines = [.. Keys(inputs)];
         if (lines.Length > 0 && !inputs.Facts.HasListedPaths)
             lines = ["A change of hosts, disks or the erasure coding scheme has not reached all nodes and the ring yet."];
         foreach (string line in lines.Take(LinesMax))
-            yield return line;
+            yield return Pending(line);
         if (lines.Length > LinesMax)
-            yield return $"{lines.Length - LinesMax} more settings differ between the cluster files: "
-                + "copy the same file to every node.";
+            yield return Pending($"{lines.Length - LinesMax} more settings differ between the cluster files: "
+                + "copy the same file to every node.");
         if (Accounts(inputs.Reports) is { } accounts)
-            yield return accounts;
+            yield return Pending(accounts);
+
+        static Problem Pending(string line) => ProblemKinds.ChangePending.Of("cluster files", line);
     }
 
     private static IEnumerable<string> Keys(StatusInputs inputs)

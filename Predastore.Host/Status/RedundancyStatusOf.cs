@@ -1,8 +1,10 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
 using Predastore.Shards;
 
 namespace Predastore.Host.Status;
@@ -40,7 +42,7 @@ internal static class RedundancyStatusOf
     /// <summary>
     /// Names data that one lost host would take away although the cluster has several, and nodes in maintenance.
     /// </summary>
-    public static IEnumerable<string> Warnings(StatusInputs inputs)
+    public static IEnumerable<Problem> Problems(ClusterStatus status, StatusInputs inputs)
     {
         if (inputs.View is not { } cluster)
             yield break;
@@ -48,36 +50,46 @@ internal static class RedundancyStatusOf
         if (hosts == 1 && cluster.FeatureLevel < Feature.Reconciler && cluster.Storages.Values.FirstOrDefault(
             disk => disk.State == StorageState.StorageNormal && !cluster.Ring.Nodes.Values.Contains(disk.Node)) is { } waiting)
         {
-            yield return $"All objects are on one host, because node {waiting.Node} is not part of the cluster yet: "
-                + $"run 's3d grow finish', or 's3d admin node add --node {waiting.Node}'.";
+            yield return ProblemKinds.SchemeTooWeak.Of(
+                ProblemKinds.OfCluster,
+                $"All objects are on one host, because node {waiting.Node} is not part of the cluster yet: "
+                + $"run 's3d grow finish', or 's3d admin node add --node {waiting.Node}'.");
         }
         else if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
             (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost: 1);
-            yield return $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
-                + $"cannot survive the loss of one: run 's3d admin erasure set --data {data} --parity {parity}'.";
+            string set = $"s3d admin erasure set --data {data} --parity {parity}";
+            string message = $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
+                + $"cannot survive the loss of one: run '{set}'.";
+            yield return ProblemKinds.SchemeTooWeak.Of(ProblemKinds.OfCluster, message) with { Command = set };
         }
         else if (hosts > 1 && cluster is { Shapes: null, FeatureLevel: >= Feature.Shapes }
             && inputs.Rows!.Cluster.FormerCodes.Count > 0)
         {
-            yield return "The cluster is still counting the objects that use an earlier erasure coding scheme. "
-                + "Those objects may not survive the loss of a host.";
+            yield return AtRisk("The cluster is still counting the objects that use an earlier erasure coding scheme. "
+                + "Those objects may not survive the loss of a host.");
         }
         else if (
             hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
         {
-            yield return $"{HealthReasons.LosingOneHost} may make {Plural.Count(weak, "object")} unavailable until healing, "
-                + "rebalancing or re-encoding finishes: keep all hosts running.";
+            yield return AtRisk($"Losing one host may make {Plural.Count(weak, "object")} unavailable until healing, "
+                + "rebalancing or re-encoding finishes: keep all hosts running.");
         }
 
         foreach (uint node in cluster.Storages.Values.Select(disk => disk.Node).Distinct().Order())
         {
             if (MaintenanceUntil(node, inputs) is { } until)
             {
-                yield return $"Node {node} is in maintenance mode until {TimeText.FormatMinute(until)}, so its shards are not "
-                    + $"rebuilt while it is offline. To end maintenance, run 's3d admin node maintenance --node {node} --end'.";
+                string end = $"s3d admin node maintenance --node {node} --end";
+                string message = $"Node {node} is in maintenance mode until {TimeText.FormatMinute(until)}, so its shards are not "
+                    + $"rebuilt while it is offline. To end maintenance, run '{end}'.";
+                yield return ProblemKinds.Maintenance.OfHost(status, node, message) with { Command = end };
             }
         }
+
+        // The figures of the status raise the severity if the objects have less redundancy than new ones.
+        static Problem AtRisk(string message)
+            => ProblemKinds.ObjectsAtRisk.Of(ProblemKinds.OfObjects, message) with { Severity = Severity.Warning };
     }
 
     public static DateTimeOffset? MaintenanceUntil(uint node, StatusInputs inputs)

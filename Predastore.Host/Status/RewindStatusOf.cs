@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Rewind;
 using Predastore.Host.Client;
 using Predastore.Http.Admin;
@@ -11,6 +12,7 @@ namespace Predastore.Host.Status;
 internal static class RewindStatusOf
 {
     private const int PendingShownMax = 3;
+    private const string Subject = "rewind";
 
     public static RewindSummary? Make(RewindTotals? totals, long? usableBytes = null) => totals is null ? null
         : new(totals.Counters.DefaultSetting?.KeepSeconds ?? 0, totals.Counters.DefaultSetting is { Locked: true })
@@ -30,26 +32,39 @@ internal static class RewindStatusOf
             RunningRestores = (int)totals.Counters.RunningRestores,
         };
 
-    public static IEnumerable<string> Warnings(StatusInputs inputs)
+    public static IEnumerable<Problem> Problems(StatusInputs inputs)
     {
         if (inputs.Rewind is not { } totals)
             yield break;
         foreach (RewindRow row in totals.Pending.OrderBy(DueMs).Take(PendingShownMax))
         {
-            yield return $"The locked rewind window of bucket {row.Name} will be {Change(row)} after "
+            yield return ProblemKinds.RewindUnlocking.Of(
+                $"bucket {row.Name}",
+                $"The locked rewind window of bucket {row.Name} will be {Change(row)} after "
                 + $"{TimeText.FormatMinute(DueMs(row))}. If nobody intended that, replace the administrator keys, "
-                + "and set the lock again with 's3d admin rewind set'.";
+                + "and set the lock again with 's3d admin rewind set'.");
         }
 
         if (totals.Pending.Count - PendingShownMax is > 0 and int more)
-            yield return $"The same is pending for {Plural.Count(more, "more bucket")}: see 's3d admin rewind status'.";
+        {
+            yield return ProblemKinds.RewindUnlocking.Of(
+                Subject, $"The same is pending for {Plural.Count(more, "more bucket")}: see 's3d admin rewind status'.");
+        }
 
         if (totals.LockedRows > 0 && inputs.Reports.Values.Any(report => report.Replica is { Full: true }
             || report.Storages.Any(disk => disk.Space is DiskStates.Low or DiskStates.Full)))
         {
-            yield return $"Locked rewind history holds {StatusTable.Bytes(totals.LockedBytes)} and is never evicted, so deleting "
+            yield return ProblemKinds.RewindHoldsSpace.Of(
+                Subject,
+                $"Locked rewind history holds {StatusTable.Bytes(totals.LockedBytes)} and is never evicted, so deleting "
                 + "objects in locked buckets frees no space, and uploads to a full disk fail with 507: add disks, "
-                + "or wait until the history expires.";
+                + "or wait until the history expires.");
+        }
+
+        if (totals.EvictedBuckets > 0)
+        {
+            yield return ProblemKinds.RewindEvicted.Of(
+                Subject, $"The oldest rewind history of {Plural.Count(totals.EvictedBuckets, "bucket")} was evicted.");
         }
     }
 

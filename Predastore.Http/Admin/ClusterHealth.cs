@@ -1,6 +1,8 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Reconciliation;
+using Predastore.Http.Admin.Problems;
 
 namespace Predastore.Http.Admin;
 
@@ -10,17 +12,8 @@ public static class ClusterHealth
     /// <summary>Nothing to do.</summary>
     public const string Ok = "ok";
 
-    /// <summary>Everything is there, and a warning asks for attention: a disk that fills up, a certificate that ends soon.</summary>
-    public const string Warning = "warning";
-
-    /// <summary>Something is away or not whole yet, and the cluster survives another loss.</summary>
-    public const string Degraded = "degraded";
-
-    /// <summary>Everything is served, and one more loss may end that.</summary>
-    public const string Critical = "critical";
-
-    /// <summary>Some or all requests fail: the metadata group has no majority, or too few disks are left for reads or for uploads.</summary>
-    public const string Down = "down";
+    /// <summary>The other words are the severities of problems.</summary>
+    public const string Warning = Severity.Warning, Degraded = Severity.Degraded, Critical = Severity.Critical, Down = Severity.Down;
 
     /// <summary>All words, the best first.</summary>
     public static IReadOnlyList<string> Words { get; } = [Ok, Warning, Degraded, Critical, Down];
@@ -28,29 +21,11 @@ public static class ClusterHealth
     /// <summary>True if a cluster is as bad as a word says, or worse.</summary>
     public static bool IsAtLeast(string health, string limit) => Rank(health) >= Rank(limit);
 
-    /// <summary>Judges a status of any version.</summary>
+    /// <summary>The severity of the worst problem, for a status of any version.</summary>
     public static string Of(ClusterStatus status)
     {
-        RaftStatus raft = status.Raft;
-        int quorum = (raft.Voters / 2) + 1;
-        StorageStatus[] disks = DisksInUse(status);
-        int away = ShardsOn(disks.Where(IsAway), status.Ring);
-        int lacking = ShardsOn(disks.Where(Lacks), status.Ring);
-        if (raft.Leader is null || raft.VotersReachable < quorum || away > status.Ring.Parity || LacksDisksForUploads(status))
-            return Down;
-
-        // Objects of an earlier code may survive less than the ring says.
-        int? spared = status.Redundancy is { Irregular: > 0, Levels: [var worst, ..] } ? worst.Hosts : null;
-        if (spared < 0 && away > 0)
-            return status.Redundancy!.HasUnreadable == false ? Critical : Down;
-        bool votersAway = raft.VotersReachable < raft.Voters;
-        if ((votersAway && raft.VotersReachable == quorum) || (lacking > 0 && lacking >= status.Ring.Parity))
-            return Critical;
-        bool lacks = votersAway || lacking > 0 || status.Nodes.Any(node => node.State is not NodeStates.Up)
-            || spared < status.Redundancy?.HostsSpared || status.Maintenance.HealBacklog > 0
-            || disks.Any(disk => disk.State is DiskStates.Full) || raft.DivergedNodes is not null
-            || status.BrokenLinks is not null || MissingVoters(status) > 0;
-        return lacks ? Degraded : status.Warnings.Count > 0 ? Warning : Ok;
+        IEnumerable<string> severities = AvailabilityProblems.Of(status).Concat(status.Problems ?? []).Select(one => one.Severity);
+        return Words[Severity.Rank(Severity.Worst(status.Warnings.Count > 0 ? severities.Append(Warning) : severities))];
     }
 
     /// <summary>True if disks are away, and the others cannot take an upload.</summary>
@@ -98,7 +73,7 @@ public static class ClusterHealth
     private static bool AllowUploads(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.CountBy(disk => disk.Node)
         .Sum(node => ring.ShardsPerNode is null ? node.Value : Math.Min(node.Value, ring.Parity)) > ring.Parity;
 
-    private static bool IsAway(StorageStatus disk) => disk.State is DiskStates.Unreachable or DiskStates.Fenced;
+    internal static bool IsAway(StorageStatus disk) => disk.State is DiskStates.Unreachable or DiskStates.Fenced;
 
     internal static bool Lacks(StorageStatus disk) => IsAway(disk) || disk.State is DiskStates.Healing;
 

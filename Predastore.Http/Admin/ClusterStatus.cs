@@ -1,3 +1,4 @@
+using Predastore.Actors.Problems;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.Replication;
 
@@ -42,8 +43,11 @@ public sealed record ClusterStatus
     /// <summary>Open write sessions, sorted by ID.</summary>
     public required IReadOnlyList<SessionStatus> Sessions { get; init; }
 
-    /// <summary>Problems that need an operator's attention; empty if there are none.</summary>
+    /// <summary>The messages of all problems that are more than a notice; empty if there are none.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
+
+    /// <summary>What is wrong, the worst first; null from older versions.</summary>
+    public IReadOnlyList<Problem>? Problems { get; init; }
 
     /// <summary>Overall health: <c>ok</c>, <c>warning</c>, <c>degraded</c>, <c>critical</c> or <c>down</c>.</summary>
     public string Health => ClusterHealth.Of(this);

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Sites;
 using Predastore.Http.Admin.Replication;
 using static Predastore.Http.Admin.Replication.ReplicationText;
@@ -19,15 +20,16 @@ public static class ReplicationViews
         ReplicationRows rows, List<OutgoingReplication> outgoing, Func<ReplicationKeyRow, bool> sums)
     {
         SiteView site = rows.Site;
-        string[] warnings =
+        Problem[] problems =
         [
-            .. site.Warnings,
-            .. ByRemote(rows).SelectMany(streams => ReplicationWarnings.Of([.. streams], rows)),
-            .. SharedTargets.Warnings(rows),
+            .. site.Problems,
+            .. ByRemote(rows).SelectMany(streams => ReplicationProblems.Of([.. streams], rows)),
+            .. SharedTargets.Warnings(rows).Select(text => ProblemKinds.ReplicationShared.Of("replication", text)),
         ];
 
-        return new ReplicationReport(outgoing, Incoming(rows, sums), warnings)
+        return new ReplicationReport(outgoing, Incoming(rows, sums), [.. problems.Select(problem => problem.Message)])
         {
+            Problems = problems,
             Site = site.Row.Role == SiteRole.SiteNone
                 ? null
                 : new ReplicationSite(site.RoleName, site.Row.Era, site.Row.Remote, site.UntilMs is { } ms ? TimeOf(ms) : null),

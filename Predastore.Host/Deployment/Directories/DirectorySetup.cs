@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
@@ -45,7 +46,7 @@ internal sealed class DirectorySetup(
 
     public Job Attach(MemberNode node, IMembership membership)
     {
-        node.Node.Reports.AddWarnings(Warnings);
+        node.Node.Reports.AddProblems(() => ProblemKinds.DirectoryUnused.OfThisNode(Warnings()));
         return new Job("setup of the directories", JobEffects.None, StartPause, round => RoundAsync(node, membership, round))
         {
             Tolerates = error => error is StoreException,

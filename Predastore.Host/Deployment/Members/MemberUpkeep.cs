@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
@@ -38,23 +39,31 @@ internal sealed class MemberUpkeep(
         => $"the master key is not saved elsewhere, and no backup can be restored without it: copy {keyFiles.First()} "
             + "to a safe place, and run 's3d admin master-key confirm-saved --file COPY'";
 
-    public IEnumerable<string> Warnings()
+    public IEnumerable<Problem> Problems()
     {
         foreach (string warning in member.Input.Warnings(member))
-            yield return warning;
+            yield return Pending(warning);
         if (Leads && member.Definition.AsksToSaveKey
             && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
-            yield return SaveKeyAdvice(member.KeyFiles);
+            yield return ProblemKinds.KeyNotSaved.Of("master key", SaveKeyAdvice(member.KeyFiles));
         if (run.Applied(member.Definition).Warning is { } ignored)
-            yield return ignored;
-        if (node.Node.IsReplicaHung && RestartReason is { } postponed)
-            yield return $"it restarts to apply {postponed} once its metadata drive responds; or reboot the host";
-        else if (RestartReason is { } reason)
-            yield return $"it restarts to apply {reason} once all hosts are ready and no disk is healing; or restart it yourself";
+            yield return ProblemKinds.SettingsWrong.OfThisNode(ignored);
+        if (RestartReason is { } reason)
+        {
+            yield return Pending($"it restarts to apply {reason} once " + (node.Node.IsReplicaHung
+                ? "its metadata drive responds; or reboot the host"
+                : "all hosts are ready and no disk is healing; or restart it yourself"));
+        }
         else if (run.Rejected is { } rejected && rejected.Revision == member.Definition.Settings.Revision)
-            yield return $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}";
+        {
+            yield return ProblemKinds.SettingsWrong.OfThisNode(
+                $"it runs with the previous settings, because it cannot start with the new ones: {rejected.Reason}");
+        }
+
         if (member.State.IsJoining)
-            yield return "it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job";
+            yield return Pending("it is still joining the cluster, which needs no command; 's3d status --verbose' shows the job");
+
+        static Problem Pending(string message) => ProblemKinds.ChangePending.OfThisNode(message);
     }
 
     private async Task JoinAsync(JobRound round)

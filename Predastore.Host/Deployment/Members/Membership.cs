@@ -70,7 +70,7 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Peer
         member.Changed += Apply;
         member.Publish();
         var upkeep = new MemberUpkeep(member, run, node, Port.Gossip, contacts, RestartAsync, time);
-        node.Node.Reports.AddWarnings(upkeep.Warnings);
+        node.Node.Reports.AddProblems(upkeep.Problems);
         List<Job> jobs
             = [new DefinitionSync(member, run, node.Node, time).Job, .. member.Input.Attach(this, node), .. upkeep.Jobs()];
         if (run.Plan.OpensPeerPorts)

@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
+using Predastore.Actors.Problems;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
@@ -13,7 +14,8 @@ namespace Predastore.Host.Features.Access;
 /// <summary>Users, policies, public access and quotas.</summary>
 internal sealed class AccessFeature(NodeContext context) : NodeFeature
 {
-    public override IEnumerable<string> Warnings() => RootAccounts.WarningsOf(context.Plan.Self.Accounts, context.Plan.Settings);
+    public override IEnumerable<Problem> Problems()
+        => ProblemKinds.SettingsWrong.OfThisNode(RootAccounts.WarningsOf(context.Plan.Self.Accounts, context.Plan.Settings));
 
     public override IEnumerable<AdminAction> Actions(Gate gate) =>
     [

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Host.Features.Events;
@@ -63,13 +64,15 @@ internal sealed class BackupFeature : NodeFeature
     };
 
     // The status already lists a failing job, so a failure gets a warning of its own only when it has lasted too long.
-    public override IEnumerable<string> Warnings()
+    public override IEnumerable<Problem> Problems()
     {
         BackupSchedule? schedule = _schedule;
         if (_node.Replica?.Role != RaftRole.Leader || _backup is not { } backup
             || (backup.HasFailed && schedule is { State: BackupSchedule.On, LacksMigration: false }))
             return [];
-        return WarningOf(schedule) is { } warning ? [warning] : [];
+        ProblemKind kind = schedule is { State: BackupSchedule.Upgrading or BackupSchedule.Paused }
+            or { LacksMigration: true, LastFault: null } ? ProblemKinds.BackupWaiting : ProblemKinds.BackupFailed;
+        return WarningOf(schedule) is { } warning ? [kind.Of(ProblemKinds.OfBackups, warning)] : [];
     }
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new BackupAdmin(_table, _node).Actions().Concat(

@@ -49,11 +49,11 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
         {
             JobsPaused = holds.PausesJobs,
             UnknownShardsKept = holds.KeepsUnknownShards,
-            ClockJumped = RecoveryWarnings.OfClock(rows.Counters.Clock, now) is not null,
+            ClockJumped = RecoveryProblems.OfClock(rows.Counters.Clock, now) is not null,
             TimestampsReset = rows.Counters.StampsReset,
             PausedMigrations = migrations,
             PausedLifecycle = lifecycle,
-            Warnings = [.. RecoveryWarnings.Of(rows, now)],
+            Warnings = [.. RecoveryProblems.Of(rows, now).Select(problem => problem.Message)],
         };
     }
 
@@ -97,7 +97,7 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
     private async Task<string?> RefusalOfResetAsync(CancellationToken cancel)
     {
         Counters counters = (await store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Counters;
-        if (counters.StampsReset && RecoveryWarnings.AreStampsAhead(counters, time.GetUtcNow()))
+        if (counters.StampsReset && RecoveryProblems.AreStampsAhead(counters, time.GetUtcNow()))
         {
             return "The timestamps were reset before, and that works only once. Admit them with 's3d admin remote accept --name "
                 + $"NAME --ahead-until {TimeText.Clamp(StampClock.LastMs(counters)).AddDays(1):s}Z' at each replication target.";

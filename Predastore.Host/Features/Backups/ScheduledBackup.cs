@@ -3,6 +3,7 @@ using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
@@ -35,6 +36,7 @@ internal sealed partial class ScheduledBackup(
         RoundAsync)
     {
         Place = JobPlace.Leader,
+        Failure = message => ProblemKinds.BackupFailed.Of(ProblemKinds.OfBackups, message),
         FirstPause = TimeSpan.FromSeconds(1),
         Tolerates = error => error is StoreException,
     };

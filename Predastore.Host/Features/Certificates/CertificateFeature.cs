@@ -1,4 +1,5 @@
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Problems;
 using Predastore.Host.Files;
 using Predastore.Http.Server;
 using Predastore.Shards.Transport;
@@ -10,7 +11,7 @@ internal sealed class CertificateFeature(NodeContext context) : NodeFeature
 {
     private readonly PublicCertificate? _public = context.Plan.Self.Ports.Certificate is { } files ? new(files) : null;
 
-    public override IEnumerable<string> Warnings() => _public?.Warnings(TimeProvider.System.GetUtcNow()) ?? [];
+    public override IEnumerable<Problem> Problems() => _public?.Problems(TimeProvider.System.GetUtcNow()) ?? [];
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with
     {

@@ -1,6 +1,7 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
 using Predastore.Host.Operate;
 using Predastore.Host.Plans;
 using Predastore.Http.Admin;
@@ -25,7 +26,8 @@ internal sealed class ClusterFeature : NodeFeature
         _reconciler = new ReconcilerJob(_cluster, _node, TimeProvider.System, context.Log);
     }
 
-    public override IEnumerable<string> Warnings() => _reconciler.Warnings();
+    public override IEnumerable<Problem> Problems()
+        => _reconciler.Warnings().Select(text => ProblemKinds.ChangePending.Of(ProblemKinds.OfCluster, text));
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway)
         => gateway with { Hindrance = async cancel => (await new UpgradeAdmin(_node).StatusAsync(cancel)).Message };

@@ -1,6 +1,7 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Compression;
@@ -27,8 +28,9 @@ internal sealed class CompressionFeature(NodeContext context) : NodeFeature
     public override string? WaitsFor
         => _attemptsLeft > 0 && _store.FeatureLevel >= Feature.Compression ? "it is storing the default for compression" : null;
 
-    public override IEnumerable<string> Warnings()
-        => _variable is { Switch: null } ? [$"{_variable.Source} has no effect. Set it to on or off."] : [];
+    public override IEnumerable<Problem> Problems() => _variable is { Switch: null }
+        ? [ProblemKinds.SettingsWrong.OfThisNode($"{_variable.Source} has no effect. Set it to on or off.")]
+        : [];
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new CompressionAdmin(gate, context.Node.Maintenance).Actions();
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Problems;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Requests;
@@ -13,7 +14,8 @@ internal sealed class EventFeature(NodeContext context) : NodeFeature
 {
     public static EventAdmin AdminOf(Gate gate) => new(gate, TargetAccess.Opener(gate.Masters));
 
-    public override IEnumerable<string> Warnings() => context.Node.LeaderRows is { } rows ? EventPause.Warnings(rows) : [];
+    public override IEnumerable<Problem> Problems()
+        => context.Node.LeaderRows is { } rows ? EventProblems.Of(rows, TimeProvider.System.GetUtcNow()) : [];
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => AdminOf(gate).Actions();
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Hosting;
+using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Identity.Vault;
@@ -17,7 +18,8 @@ internal sealed class KeyFeature(NodeContext context) : NodeFeature
 
     private volatile S3Endpoint? _gateway;
 
-    public override IEnumerable<string> Warnings() => _watch.Warnings().Append(_gateway?.VaultTrouble).OfType<string>();
+    public override IEnumerable<Problem> Problems()
+        => ProblemKinds.KeyMissing.OfThisNode(_watch.Warnings()).Concat(ProblemKinds.VaultFails.OfThisNode([_gateway?.VaultTrouble]));
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway)
         => context.Plan.Settings.Has(NodeSetting.Vault) ? gateway with { Vault = VaultOf(context.Plan.Settings) } : gateway;

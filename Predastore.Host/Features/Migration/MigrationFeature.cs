@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Migration;
+using Predastore.Actors.Problems;
 using Predastore.Host.Features.Monitoring;
 using Predastore.Http.Admin;
 using Predastore.Http.Migration;
@@ -34,8 +35,8 @@ internal sealed class MigrationFeature : NodeFeature
 
     public override Task Failure => _import.Refusal;
 
-    public override IEnumerable<string> Warnings()
-        => _import.Warnings.Concat(_context.Node.LeaderRows is { } rows ? RunningMigrations.Warnings(rows.Ask) : []);
+    public override IEnumerable<Problem> Problems() => ProblemKinds.MigrationStalled.OfThisNode(_import.Warnings)
+        .Concat(_context.Node.LeaderRows is { } rows ? RunningMigrations.Problems(rows.Ask) : []);
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with { Store = _service.Store };
 

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 
 namespace Predastore.Host.Features.Monitoring;
 
@@ -23,9 +24,12 @@ internal static class RunningMigrations
         return moves;
     }
 
-    /// <summary>One line of the status for each old store that cannot be used.</summary>
-    public static IEnumerable<string> Warnings(Func<Query, QueryResult?> ask) => ByRemote(ask)
-        .Where(moves => moves.Value.Exists(move => move.Error.Length > 0))
-        .Select(moves => $"The migration source {moves.Key} is unavailable, so its migration is stalled and requests that need "
-            + $"it get 503: run 's3d admin migrate status --remote {moves.Key}'.");
+    /// <summary>One for each source that cannot be used.</summary>
+    public static IEnumerable<Problem> Problems(Func<Query, QueryResult?> ask)
+        => from moves in ByRemote(ask)
+           where moves.Value.Exists(move => move.Error.Length > 0)
+           let command = $"s3d admin migrate status --remote {moves.Key}"
+           let message = $"The migration source {moves.Key} is unavailable, so its migration is stalled and requests that need "
+               + $"it get 503: run '{command}'."
+           select ProblemKinds.MigrationStalled.Of($"remote {moves.Key}", message) with { Command = command };
 }

@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using Predastore.Actors.Problems;
+
 namespace Predastore.Http.Admin.Replication;
 
 /// <summary>The status of replication.</summary>
@@ -9,6 +12,10 @@ public sealed record ReplicationReport(
 {
     /// <summary>Null if the cluster has no second site.</summary>
     public ReplicationSite? Site { get; init; }
+
+    /// <summary>The warnings with their codes, for the status of the cluster.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Problem> Problems { get; init; } = [];
 }
 
 /// <summary>The role of this cluster in a pair of sites.</summary>

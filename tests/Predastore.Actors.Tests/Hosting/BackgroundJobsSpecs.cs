@@ -55,10 +55,10 @@ public sealed class BackgroundJobsSpecs : IDisposable
         Task job = _jobs.RunAsync(new Job(
             "sweep", JobEffects.None, Second, _ => fault is { } now ? throw now : Task.CompletedTask), _stop.Token);
 
-        await PassTimeUntilAsync(() => _jobs.Troubles.Any());
-        Assert.Equal(["the background job 'sweep' is failing and will be retried: It is broken"], _jobs.Troubles);
+        await PassTimeUntilAsync(() => _jobs.Problems.Any());
+        Assert.Equal(["the background job 'sweep' is failing and will be retried: It is broken"], _jobs.Problems.Select(problem => problem.Message));
         fault = null;
-        await PassTimeUntilAsync(() => !_jobs.Troubles.Any());
+        await PassTimeUntilAsync(() => !_jobs.Problems.Any());
         Assert.Equal("It is broken", State.LastFault);
 
         await _stop.CancelAsync();
@@ -88,13 +88,13 @@ public sealed class BackgroundJobsSpecs : IDisposable
         Task job = _jobs.RunAsync(Job.Loop("watch", JobEffects.None, _ => LoopAsync()), _stop.Token);
 
         await PassTimeUntilAsync(() => starts == 2);
-        Assert.Single(_jobs.Troubles);
+        Assert.Single(_jobs.Problems);
         _time.Advance(TimeSpan.FromMinutes(2));
-        Assert.Empty(_jobs.Troubles);
+        Assert.Empty(_jobs.Problems);
 
         await _stop.CancelAsync();
         await job;
-        Assert.Empty(_jobs.Troubles);
+        Assert.Empty(_jobs.Problems);
         Assert.Equal(2, starts);
 
         Task LoopAsync()
@@ -160,7 +160,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
 
         Task CountAsync(JobRound round)
         {
-            (round.Pause, round.IsLast, troubles) = (TimeSpan.Zero, ++rounds == 2, [.. _jobs.Troubles]);
+            (round.Pause, round.IsLast, troubles) = (TimeSpan.Zero, ++rounds == 2, [.. _jobs.Problems.Select(problem => problem.Message)]);
             return round.IsLast ? Task.CompletedTask : throw new IOException("no quorum");
         }
     }

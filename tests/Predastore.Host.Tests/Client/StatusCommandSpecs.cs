@@ -112,6 +112,7 @@ public sealed class StatusCommandSpecs : CommandSpecs
             Raft = Sample.Raft with { VotersReachable = 3 },
             Nodes = [Sample.Nodes[0]],
             Storages = [Sample.Storages[0], Sample.Storages[2] with { State = "healing" }],
+            Maintenance = new(0, 0, 0),
             Warnings = [],
         };
         await using FakeDoor door = await FakeDoor.StartAsync(

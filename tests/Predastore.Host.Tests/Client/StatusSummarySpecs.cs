@@ -2,6 +2,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Host.Tests.Commands;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
 using Predastore.Http.Admin.Replication;
 using Spectre.Console;
 
@@ -60,7 +61,7 @@ public sealed class StatusSummarySpecs
                 "health: warning", "! Node 1: the backup fails: no space.", "! Node 1: the job 'scrub' is failing: I/O error.",
                 "! Paused jobs: lifecycle.", "",
             ],
-            Print(status)[..5]);
+            Print(ProblemList.Completed(status, []))[..5]);
     }
 
     [Fact]

@@ -7,6 +7,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Status;
 using Predastore.Host.Tests.Config;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
 using Predastore.Shards.Crypto;
 using Xunit;
 
@@ -78,7 +79,7 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
         Assert.Equal(ClusterHealth.Down, status.Health);
         Assert.Contains(
             "Metadata quorum is lost, so nothing can be read or written: "
-                + "the metadata group needs 2 of its 3 voters, and reaches 1. Start the others: node 2, 3. "
+                + "the metadata group needs 2 of its 3 voters, and reaches 1. Start the others: node 2, 3 (127.9.9.2, 127.9.9.3). "
                 + "If their metadata is lost for good, stop a surviving host and run 's3d recover' on it.", status.Warnings);
     }
 
@@ -109,11 +110,11 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
     {
         Reports[3].Storages.Clear();
         ClusterStatus status = Make();
-        Assert.Empty(StatusWarnings.Uploads(status));
+        Assert.Empty(AvailabilityProblems.Of(status).Where(one => one.Code == "uploads-fail").Select(one => one.Message).ToList());
 
         status = status with { Ring = status.Ring with { Data = 1, Parity = 2 } };
         Assert.Equal(ClusterHealth.Down, status.Health);
-        Assert.Contains("they need 3 working disks", Assert.Single(StatusWarnings.Uploads(status)));
+        Assert.Contains("they need 3 working disks", Assert.Single(AvailabilityProblems.Of(status).Where(one => one.Code == "uploads-fail").Select(one => one.Message).ToList()));
     }
 
     [Theory]

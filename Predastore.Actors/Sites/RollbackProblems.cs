@@ -1,10 +1,11 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Sites;
 
-/// <summary>The status warnings after one end of a replication was restored, rolled back or cloned.</summary>
-internal static class RecoveryWarnings
+/// <summary>The problems after one end of a replication was restored, rolled back or cloned.</summary>
+internal static class RollbackProblems
 {
     public const string Isolated =
         "This site was restored or rolled back, and does not contact the other site. If it is the real "
@@ -13,25 +14,27 @@ internal static class RecoveryWarnings
     // How long an event that needs no action is shown.
     private const long RecentMs = TimeSpan.MillisecondsPerHour;
 
-    public static IEnumerable<string> Of(SiteView view)
+    public static IEnumerable<Problem> Of(SiteView view)
     {
         if (view is { IsIsolated: true, IsRestored: false, Row.Role: not SiteRole.SiteNone })
-            yield return Isolated;
+            yield return ProblemKinds.RecoveryWaiting.Of(SiteProblems.SubjectOf(view), Isolated);
         if (Unverified(view) is { } unverified)
-            yield return unverified;
+            yield return ProblemKinds.SiteNeedsDecision.Of(SiteProblems.SubjectOf(view), unverified);
 
         foreach (HistoryRow row in view.Page.History.Where(row => row.Inbound ? !row.Retired : row.Token.Origin == view.Origin))
         {
             (HistoryToken token, bool isSiteKey) = (row.Token, view.Page.SiteKeys.Contains(row.Token.KeyId));
             if (IsRecent(token.TargetBehindMs) && !isSiteKey)
             {
-                yield return $"{(row.Inbound ? "This cluster" : "A replication target")} was found to be rolled back at "
+                yield return ProblemKinds.ReplicationRolledBack.Of(
+                    $"replication key {token.KeyId}",
+                    $"{(row.Inbound ? "This cluster" : "A replication target")} was found to be rolled back at "
                     + $"{TimeText.Format(token.TargetBehindMs)} (key {token.KeyId}). The source offers all versions again. "
-                    + "On the source, 's3d admin replication verify' lists deleted versions that have reappeared on the target.";
+                    + "On the source, 's3d admin replication verify' lists deleted versions that have reappeared on the target.");
             }
 
             if ((row.Stalled || IsRecent(token.ForkMs)) && !(isSiteKey && row.Inbound && !view.Row.Follows))
-                yield return ForkWarning(row, isSiteKey);
+                yield return ProblemKinds.ReplicationRolledBack.Of($"replication key {token.KeyId}", ForkWarning(row, isSiteKey));
         }
 
         bool IsRecent(long ms) => ms > 0 && view.ReadMs - ms is > -RecentMs and < RecentMs;

@@ -3,7 +3,7 @@ using Predastore.Host.Status;
 
 namespace Predastore.Host.Tests.Nodes;
 
-public sealed class RecoveryWarningsSpecs
+public sealed class RecoveryProblemsSpecs
 {
     private static readonly DateTimeOffset Now = new(2027, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -19,5 +19,6 @@ public sealed class RecoveryWarningsSpecs
         Assert.Empty(WarningsOf(new Counters { Stamp = bandEnd + now, StampsReset = true }));
     }
 
-    private static IEnumerable<string> WarningsOf(Counters counters) => RecoveryWarnings.Of(new() { Counters = counters }, Now);
+    private static IEnumerable<string> WarningsOf(Counters counters)
+        => RecoveryProblems.Of(new() { Counters = counters }, Now).Select(problem => problem.Message);
 }

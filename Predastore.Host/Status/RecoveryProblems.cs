@@ -1,40 +1,64 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
 using Predastore.Shards;
+using static Predastore.Actors.Problems.ProblemKinds;
 
 namespace Predastore.Host.Status;
 
 /// <summary>Says what is paused after a restore, a rollback, a divergence or a clock jump, and how to end the pause.</summary>
-internal static class RecoveryWarnings
+internal static class RecoveryProblems
 {
+    private static readonly TimeSpan RestoreShownFor = TimeSpan.FromDays(1);
+
+    public static IEnumerable<Problem> Restore(QueryResult? rows, DateTimeOffset now)
+    {
+        if (rows?.Cluster is not { RestoredMs: > 0 } cluster
+            || now - DateTimeOffset.FromUnixTimeMilliseconds(cluster.RestoredMs) > RestoreShownFor)
+            yield break;
+        string lost = cluster.RestoredUntilMs == 0
+            ? "The newest changes may be"
+            : $"Changes after {TimeText.Format(cluster.RestoredUntilMs)} are";
+        yield return Restored.Of(
+            OfMetadata,
+            $"The metadata was restored at {TimeText.Format(cluster.RestoredMs)}. {lost} missing. "
+            + "'s3d admin fsck' finds objects with missing shards.");
+    }
+
     /// <param name="rows">The response to <see cref="GetCluster"/>; null if the metadata is unavailable.</param>
     /// <param name="now">The clock of this node.</param>
-    public static IEnumerable<string> Of(QueryResult? rows, DateTimeOffset now)
+    public static IEnumerable<Problem> Of(QueryResult? rows, DateTimeOffset now)
     {
         if (rows?.Holds?.Divergence is { } divergence)
-            yield return divergence.Describe();
+            yield return MetadataDiverged.Of(OfMetadata, divergence.Describe());
 
         if (rows?.Holds is { PausesJobs: true, Jobs: var paused })
         {
-            yield return $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleting "
-                + "objects does not free space. Review 's3d admin recovery status', then run 's3d admin recovery resume'.";
+            yield return RecoveryWaiting.Of(
+                "background jobs",
+                $"Background jobs that delete data or contact other systems are paused, because {paused}. Deleting "
+                + "objects does not free space. Review 's3d admin recovery status', then run 's3d admin recovery resume'.");
         }
 
         if (rows?.Holds is { KeepsUnknownShards: true, Shards: var kept })
         {
-            yield return $"Shards that no metadata record refers to are kept, because {kept}. They may belong to newer objects: "
+            yield return RecoveryWaiting.Of(
+                "unknown shards",
+                $"Shards that no metadata record refers to are kept, because {kept}. They may belong to newer objects: "
                 + "'s3d admin fsck' counts them as orphans. "
-                + "If this is the right metadata, run 's3d admin recovery release-shards'.";
+                + "If this is the right metadata, run 's3d admin recovery release-shards'.");
         }
 
         if (OfClock(rows?.Counters?.Clock, now) is { } clock)
         {
-            yield return clock;
+            yield return ClockJumped.Of(OfCluster, clock);
         }
         else if (rows?.Counters is { StampsReset: false } counters && AreStampsAhead(counters, now))
         {
-            yield return $"New versions get timestamps of {TimeText.FormatMinute(StampClock.LastMs(counters))} or later, so a "
+            yield return ClockJumped.Of(
+                OfCluster,
+                $"New versions get timestamps of {TimeText.FormatMinute(StampClock.LastMs(counters))} or later, so a "
                 + "standby or another Predastore refuses them. A wrong clock or a forged backup record has caused this. Finish "
-                + $"any upgrade, and run {StampClock.ResetCommand} on this cluster and on each that it replicates to or from.";
+                + $"any upgrade, and run {StampClock.ResetCommand} on this cluster and on each that it replicates to or from.");
         }
     }
 

@@ -1,0 +1,98 @@
+using Predastore.Actors.Client;
+using Predastore.Actors.Nodes;
+using Predastore.Actors.Problems;
+using Predastore.Host.Config;
+using Predastore.Http.Admin;
+using Predastore.Http.Admin.Problems;
+using static Predastore.Actors.Problems.ProblemKinds;
+
+namespace Predastore.Host.Status;
+
+/// <summary>The problems of the metadata group, its replicas and its copies. Pure.</summary>
+internal static class MetadataProblems
+{
+    // One slow response looks the same. So the figures decide whether the cluster is down.
+    public static IEnumerable<Problem> Group(ClusterStatus status, StatusInputs inputs)
+    {
+        if (inputs.Rows is not null)
+            yield break;
+        var members = inputs.Members;
+        uint[] missing = [.. members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node)];
+        int reached = members.Voters.Length - missing.Length;
+        yield return reached < members.Quorum && members.Voters.Length > 0
+            ? QuorumLost.Of(
+                OfMetadata,
+                $"Metadata quorum is lost, so nothing can be read or written: the metadata group needs {members.Quorum} of its "
+                + $"{members.Voters.Length} voters, and reaches {reached}. Start the others: node {string.Join(", ", missing)} "
+                + $"({string.Join(", ", missing.Select(status.NameOfNode))}). "
+                + "If their metadata is lost for good, stop a surviving host and run 's3d recover' on it.")
+            : NoLeader.Of(OfMetadata, "The metadata group does not respond: nothing can be read or written.")
+                with { Severity = Severity.Warning };
+    }
+
+    public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
+    {
+        foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
+        {
+            if (report.Replica is not { } replica)
+                continue;
+            string subject = $"The metadata replica of node {node}";
+            if (replica.Reason.Length > 0)
+                yield return ReplicaFailed.OfHost(status, node, $"{subject} is {replica.Role}: {replica.Reason}");
+            if (replica.Full)
+            {
+                yield return MetadataFull.OfHost(
+                    status, node,
+                    $"The metadata disk of node {node} is full (uploads fail if most metadata disks are): "
+                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node)));
+            }
+
+            if (replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && map.DbOf(node) is not null)
+            {
+                string add = $"s3d admin node add --node {node}";
+                string message = $"{subject} is not a member of the metadata group: "
+                    + $"if it is not leaving, and is not added by itself, run '{add}'.";
+
+                // A witness waits by design while the number of voters is odd without it.
+                bool isSpare = replica.Role is ReplicaRoles.Waiting && map.StoragesOf(node).Count == 0
+                    && inputs.Members.Voters.Length is >= 3 and int voters && voters % 2 == 1;
+                yield return ReplicaWaiting.OfHost(status, node, message)
+                    with { Command = add, Severity = isSpare ? Severity.Notice : Severity.Warning };
+            }
+        }
+    }
+
+    public static IEnumerable<Problem> Copies(ClusterStatus status, ClusterMap map, StatusInputs inputs)
+    {
+        if (inputs.Members.Voters.Length == 2)
+        {
+            yield return MetadataFragile.Of(
+                OfMetadata,
+                "The metadata has two voters, so all requests fail while either is down: "
+                + "add a third host, or a witness on a small machine (docs/guides/hosts.md).");
+        }
+
+        foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
+        {
+            if (report.Replica is { } mirrored && mirrored.Copies < mirrored.CopiesWanted)
+            {
+                yield return MetadataCopiesMissing.OfHost(
+                    status, node,
+                    $"The metadata of node {node} has {mirrored.Copies} of {mirrored.CopiesWanted} copies: "
+                    + "the node creates the others as soon as it has working disks.");
+            }
+        }
+
+        // Parity promises that a disk may be lost. Without parity everything has one copy, and nobody expects more.
+        if (inputs.Members.Voters is not [var only] || (inputs.LastSeen?.Geometry.M ?? map.Rs.Parity) == 0)
+            yield break;
+        if ((inputs.Reports.GetValueOrDefault(only.Node)?.Replica ?? new()) is { Copies: < 2, CopiesWanted: < 2 })
+        {
+            yield return MetadataFragile.Of(
+                OfMetadata,
+                $"The metadata has a single copy, on node {only.Node}, and losing it takes the store down until it is "
+                + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"
+                + (inputs.Facts.OpensPeerPorts ? ", or add metadata replicas on other hosts." : "."));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using Predastore.Actors.Metadata;
+using Predastore.Actors.Problems;
+using Predastore.Http.Admin.Replication;
+using Predastore.Shards;
+using static Predastore.Actors.Problems.ProblemKinds;
+using static Predastore.Http.Admin.Replication.ReplicationText;
+using static Predastore.Shards.Plural;
+
+namespace Predastore.Http.Replication;
+
+/// <summary>What is wrong with the replication to one remote, and what to do.</summary>
+internal static class ReplicationProblems
+{
+    private const int LagSecondsMax = 300;
+
+    public static IEnumerable<Problem> Of(ReplicationStreamRow[] streams, ReplicationRows rows)
+    {
+        OutgoingReplication total = ReplicationViews.Outgoing(streams, rows, sum: true);
+
+        // A site has its own problems for pauses and failures.
+        if (total is { Paused: > 0, Site: false })
+        {
+            string restored = streams.Any(stream => stream.Paused && stream.CreatedMs <= rows.RestoredMs)
+                ? $" A restore pauses all replication, and the last was at {TimeText.Format(TimeOf(rows.RestoredMs))}."
+                : "";
+            yield return Raise(
+                ReplicationPaused, "resume",
+                $"is paused for {Count(total.Paused, "bucket")}.{restored} Resume it with '{Command("resume")}'.");
+        }
+
+        if (total is { Error: { } error, ErrorSince: { } since })
+        {
+            yield return Raise(
+                ReplicationBlocked, "status",
+                $"is blocked for {Count(total.Blocked, "bucket")} since {TimeText.Format(since)}. "
+                + $"Cause: {Reason(error)} {error.Advice}");
+        }
+
+        if (total is { Failed: > 0, Site: false })
+        {
+            yield return Raise(
+                ReplicationFails, "status", $"fails for {Count(total.Failed, "version")}. Run '{Command("status")}' for details.");
+        }
+
+        if (total.LagSeconds > LagSecondsMax)
+        {
+            yield return Raise(
+                ReplicationLags, "status", $"is {Length(total.LagSeconds)} behind, with {Count(total.Waiting, "version")} pending.");
+        }
+
+        if (total.Compared is { Left: > 0 } compared)
+        {
+            yield return Raise(ReplicationDiffers, "findings", "") with
+            {
+                Message = $"The last comparison with {total.Remote} left {Count(compared.Left, "difference")}: "
+                    + $"run '{Command("findings")}'.",
+            };
+        }
+
+        string Command(string verb) => $"s3d admin replication {verb} --remote {total.Remote}";
+
+        Problem Raise(ProblemKind kind, string verb, string text)
+            => kind.Of($"remote {total.Remote}", $"Replication to {total.Remote} {text}") with { Command = Command(verb) };
+    }
+}
