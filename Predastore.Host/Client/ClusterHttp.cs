@@ -31,13 +31,24 @@ internal static class ClusterHttp
     /// <exception cref="StartupException">The CA file or the pinned certificate cannot be read.</exception>
     public static SocketsHttpHandler CreateHandler(StatusTarget target, TimeSpan connectTimeout)
     {
-        byte[]? pinned = target.PinnedFile is { } file ? ReadPinned(file) : null;
+        byte[][] pinned = [.. target.PinnedFiles.Select(ReadPinned)];
         SocketsHttpHandler handler = CreateHandler(target.CaFile, connectTimeout, target.TrustsSystem);
         RemoteCertificateValidationCallback validate = handler.SslOptions.RemoteCertificateValidationCallback!;
-        if (pinned is not null)
+        if (pinned is not [])
         {
-            handler.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors)
-                => certificate?.GetRawCertData().SequenceEqual(pinned) == true || validate(sender, certificate, chain, errors);
+            handler.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
+            {
+                try
+                {
+                    return pinned.Any(one => certificate?.GetRawCertData().SequenceEqual(one) == true)
+                        || validate(sender, certificate, chain, errors);
+                }
+                catch (OutboundRefusedException refused)
+                {
+                    throw new OutboundRefusedException(
+                        $"it does not present the certificate of {target.PinnedFiles[0]}, and {refused.Message}");
+                }
+            };
         }
 
         return handler;
@@ -55,6 +66,11 @@ internal static class ClusterHttp
             SocketError.ConnectionRefused => "connection refused; start the node",
             SocketError.HostUnreachable or SocketError.NetworkUnreachable => "no route to host",
             SocketError.TimedOut => "connection timed out",
+            _ when (endpoint.Scheme, error.HttpRequestError) is ("http", HttpRequestError.ResponseEnded)
+                => "the connection was closed without a response; "
+                    + $"if the node uses TLS, give --endpoint https://NAME:{endpoint.Port}",
+            _ when error.HttpRequestError is HttpRequestError.SecureConnectionError
+                => $"the TLS handshake failed, so the node may use plain HTTP: {error.GetBaseException().Message}",
             _ => error.GetBaseException().Message,
         };
     }
@@ -67,7 +83,8 @@ internal static class ClusterHttp
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or InvalidDataException)
         {
-            throw new StartupException($"cannot read the certificate {file}: {e.Message}; correct {StatusTarget.PinVariable}");
+            throw new StartupException(
+                $"cannot read the certificate {file}: {e.Message}; correct {StatusTarget.PinVariable} or the server's options");
         }
     }
 

@@ -1,21 +1,25 @@
+using System.Net;
+
 namespace Predastore.Host.Client;
 
 /// <summary>Polls <c>/_/health/ready</c> of nodes until all answer 200.</summary>
-internal sealed class ReadyClient(TimeProvider time, bool trustsSystem = false)
+internal sealed class ReadyClient(TimeProvider time)
 {
+    private const string NotReady = "; the node runs, but is starting, stopping or without a quorum, and 's3d status' says which";
+
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Asks every node at least once, so that a short time limit does not end before a slow machine has sent its first request.</summary>
     /// <returns>The endpoints that were not ready when the time was over, with the last reason of each; empty when all are.</returns>
-    public async Task<IReadOnlyList<string>> WaitAsync(
-        IReadOnlyList<Uri> endpoints, string? caFile, TimeSpan timeout, CancellationToken cancellation)
+    public async Task<IReadOnlyList<string>> WaitAsync(StatusTarget target, TimeSpan timeout, CancellationToken cancellation)
     {
-        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(caFile, AnswerTimeout, trustsSystem);
+        using SocketsHttpHandler handler = ClusterHttp.CreateHandler(target, AnswerTimeout);
         using var http = new HttpClient(handler) { Timeout = AnswerTimeout };
         using var over = new CancellationTokenSource(timeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, over.Token);
-        string?[] reasons = await Task.WhenAll(endpoints.Select(endpoint => WaitOneAsync(http, endpoint, either.Token, cancellation)));
+        string?[] reasons = await Task.WhenAll(
+            target.Endpoints.Select(endpoint => WaitOneAsync(http, endpoint, either.Token, cancellation)));
         cancellation.ThrowIfCancellationRequested();
         return [.. reasons.OfType<string>()];
     }
@@ -31,7 +35,8 @@ internal sealed class ReadyClient(TimeProvider time, bool trustsSystem = false)
                 using HttpResponseMessage response = await http.GetAsync(new Uri(endpoint, "/_/health/ready"), cancellation);
                 if (response.IsSuccessStatusCode)
                     return null;
-                reason = $"{(int)response.StatusCode} {response.ReasonPhrase}";
+                reason = $"{(int)response.StatusCode} {response.ReasonPhrase}"
+                    + (response.StatusCode == HttpStatusCode.ServiceUnavailable ? NotReady : "");
             }
             catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
             {

@@ -9,7 +9,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>Names the file into which a node writes its URL. The image sets it.</summary>
     public const string EndpointFileVariable = "S3D_ENDPOINT_FILE";
 
-    /// <summary>Names <see cref="PinnedFile"/>.</summary>
+    /// <summary>Names one of <see cref="PinnedFiles"/>.</summary>
     public const string PinVariable = "S3D_TLS_PIN";
 
     /// <summary>The placeholder key in the cluster file that <c>s3d server</c> generates.</summary>
@@ -18,8 +18,8 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>True if the authorities of the system count beside <see cref="CaFile"/>.</summary>
     public bool TrustsSystem { get; init; }
 
-    /// <summary>The server's own certificate, which is accepted at any address. It may cover only a public name.</summary>
-    public string? PinnedFile { get; init; }
+    /// <summary>The server's own certificates, which are accepted at any address. They may cover only a public name.</summary>
+    public IReadOnlyList<string> PinnedFiles { get; init; } = [];
 
     /// <summary>The token header of temporary credentials; empty for a long-term key.</summary>
     public IReadOnlyList<(string Name, string Value)> SessionHeaders { get; init; } = [];
@@ -27,23 +27,33 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>A likely reason if the nodes reject <see cref="Credentials"/>; null if none is known.</summary>
     public string? DenialHint { get; private init; }
 
+    /// <param name="file">The cluster file, if one is given.</param>
+    /// <param name="flags">The other flags.</param>
+    /// <param name="environment">Looks up a variable.</param>
     /// <exception cref="StartupException">Something is missing; one line.</exception>
-    public static StatusTarget Resolve(
-        ClusterFile? file, string? endpoint, string? ca, Func<string, string?> environment, bool allowsHttp = false)
+    public static StatusTarget Resolve(ClusterFile? file, TargetFlags flags, Func<string, string?> environment)
     {
         if (file is { Auths: [{ AccessKeyId: GeneratedKeyId, SecretAccessKey.Length: 64 }] })
-            return OfServer(file, endpoint, ca, environment);
-        RootKey? root = file is null ? RootOf(environment) : null;
-        endpoint ??= file is not null ? null : environment("AWS_ENDPOINT_URL") ?? LocalEndpoint(environment, root);
+            return OfServer(file, flags, environment);
+        RootKey? root = file is null && flags.Signs ? RootOf(environment) : null;
+        string? endpoint = flags.Endpoint ?? (file is null ? environment("AWS_ENDPOINT_URL") : null);
+        LocalServer? local = file is null && endpoint is null ? flags.FindServer(environment) : null;
         // Whoever has the variables of 's3d server' runs a store whose default is plain HTTP.
         IReadOnlyList<Uri> endpoints =
-            endpoint is not null ? [ParseEndpoint(endpoint, allowsHttp || root is not null)]
+            endpoint is not null ? [ParseEndpoint(endpoint, flags.AllowsHttp || root is not null)]
             : file is not null ? [.. file.Nodes.Select(node => EndpointOf(file, node))]
-            : throw Usage("give a cluster file with --config FILE or a node with --endpoint URL, or use --profile NAME; "
-                + $"for 's3d server', set {RootKey.User} and {RootKey.Password}");
-        string? caFile = ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
-        AuthEntry credentials = root is null ? CredentialsOf(file, environment) : Key(root.Id, root.Secret);
-        string region = file?.Region ?? RegionOf(environment);
+            : local is not null ? [local.Endpoint]
+            : throw Usage("found no server on this host; give a node with --endpoint URL or a cluster file with --config FILE, "
+                + "or use --profile NAME. For a server on this host that does not use port 9000, set S3D_ADDRESS");
+        string? caFile = flags.Ca ?? TlsCaOf(file) ?? environment("AWS_CA_BUNDLE");
+
+        // Whoever names a key of their own must not act as root by accident.
+        if (flags.Signs && local is not null && environment("AWS_ACCESS_KEY_ID") is not { Length: > 0 })
+            root ??= local.FindRoot();
+        AuthEntry credentials = !flags.Signs ? Key("", "")
+            : root is null ? CredentialsOf(file, environment)
+            : Key(root.Id, root.Secret);
+        string region = file?.Region ?? RegionOf(environment, local?.Region);
         RequireAscii("access key ID", credentials.AccessKeyId);
         RequireAscii("region", region);
 
@@ -55,6 +65,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         return new StatusTarget(endpoints, caFile, region, credentials)
         {
             TrustsSystem = file?.Of(NodeSetting.Cert) is not null,
+            PinnedFiles = local?.PinnedFiles ?? [],
             DenialHint = root?.Ambiguity,
             SessionHeaders = token.Length > 0 ? [("x-amz-security-token", token)] : [],
         };
@@ -63,9 +74,9 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
     /// <summary>
     /// The region that the variables name. Scripts of a cluster set AWS_DEFAULT_REGION, so it wins over AWS_REGION.
     /// </summary>
-    public static string RegionOf(Func<string, string?> environment)
+    public static string RegionOf(Func<string, string?> environment, string? otherwise = null)
         => ((string[])["AWS_DEFAULT_REGION", "AWS_REGION"]).Select(environment)
-            .FirstOrDefault(region => region is { Length: > 0 }) ?? "us-east-1";
+            .FirstOrDefault(region => region is { Length: > 0 }) ?? otherwise ?? "us-east-1";
 
     /// <summary>Where S3 of a node is reached, as far as the file knows.</summary>
     public static Uri EndpointOf(ClusterFile file, uint node)
@@ -80,33 +91,20 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
         ? name => name.StartsWith(RootKey.OwnPrefix, StringComparison.Ordinal) ? environment(name) : null
         : environment);
 
-    public static string? LocalEndpoint(Func<string, string?> environment, RootKey? root)
-        => environment(EndpointFileVariable) is { } path && File.Exists(path) ? File.ReadAllText(path).Trim()
-            : root is null ? null
-            : $"http://{Dialled(ServerAddress(environment))}";
+    /// <summary>The URL that a node in the same container has written.</summary>
+    public static string? WrittenEndpoint(Func<string, string?> environment)
+        => environment(EndpointFileVariable) is { } path && File.Exists(path) ? File.ReadAllText(path).Trim() : null;
 
     // A generated file has neither the S3 address nor a key. As with any --config, the AWS variables may be for a backup bucket.
-    private static StatusTarget OfServer(ClusterFile file, string? endpoint, string? ca, Func<string, string?> environment)
+    private static StatusTarget OfServer(ClusterFile file, TargetFlags flags, Func<string, string?> environment)
     {
-        return RootOf(Own) is not null
-            ? Resolve(null, endpoint, ca ?? environment("AWS_CA_BUNDLE"), Own) with { Region = file.Region }
+        return !flags.Signs || RootOf(Own) is not null
+            ? Resolve(null, flags with { Ca = flags.Ca ?? environment("AWS_CA_BUNDLE") }, Own) with { Region = file.Region }
             : throw Usage($"{file.Source} was generated by 's3d server', and has no access key; set {RootKey.User} and "
                 + $"{RootKey.Password}, or use --profile NAME instead");
 
         string? Own(string name) => name.StartsWith("AWS_", StringComparison.Ordinal) ? null : environment(name);
     }
-
-    private static HostPort ServerAddress(Func<string, string?> environment)
-    {
-        Func<string, string?> variables = EnvironmentFile.Load(environment).Find;
-        Given? given = Given.Find(variables, "S3D_ADDRESS", "MINIO_ADDRESS")
-            ?? new MinioOpts(Given.Find(variables, MinioOpts.Variable)?.Text ?? "").Take("--address");
-        return given is null ? new HostPort("127.0.0.1", 9000) : ListenText.TryParse(given.Text, "127.0.0.1")
-            ?? throw given.Wrong($"\"{given.Text}\" is not an address; write it like :9000 or 127.0.0.1:9000");
-    }
-
-    private static HostPort Dialled(HostPort address)
-        => HostAddress.IsWildcard(address.Host) ? address with { Host = "127.0.0.1" } : address;
 
     private static AuthEntry Key(string id, string secret) => new(id, secret, "", "", null, "", IsAdmin: true, 0);
 

@@ -3,6 +3,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Client.Profiles;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 using Predastore.Http.Protocol;
 using Spectre.Console;
@@ -64,14 +65,21 @@ internal sealed class ProfileCommands(CommandContext context)
             throw Usage($"'{region}' is not a region; write it like eu-west-1");
 
         // Refuse an invalid endpoint, cluster file or CA file now, and not in every later command.
-        StatusTarget target = profile.Resolve(endpoint: null, ca: null, allowsHttp: false);
+        StatusTarget target = profile.Resolve(new TargetFlags());
         ClusterHttp.CreateHandler(target.CaFile, StatusClient.NodeTimeout).Dispose();
         context.Out.WriteLine($"Saved {_store.Save(profile)}. Test it with 's3d bucket list --profile {profile.Name}'.");
     }
 
     private ConnectionProfile FromEnvironment(ConnectionProfile given)
     {
-        StatusTarget target = StatusTarget.Resolve(null, given.Endpoint, given.CaFile, context.Environment, given.AllowsHttp);
+        // A profile saves only a key that the variables name, and not one from the files of this host.
+        var flags = new TargetFlags(given.Endpoint, given.CaFile, given.AllowsHttp)
+        {
+            FindServer = variables => new ThisHost(variables, context.SystemRoot).FindServer() is { } found
+                ? found with { FindRoot = () => null }
+                : null,
+        };
+        StatusTarget target = StatusTarget.Resolve(null, flags, context.Environment);
         if (target.SessionHeaders.Count > 0)
             throw Usage("the credentials in the environment are temporary; a profile needs a long-term access key");
         return given with

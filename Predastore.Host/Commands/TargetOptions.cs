@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Profiles;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
@@ -24,7 +25,8 @@ internal sealed class TargetOptions
 
     private readonly Option<string?> _endpoint = new("--endpoint")
     {
-        Description = "The node to contact, like https://s3-a.example.com:8443. Default: the nodes of the cluster file, or else $AWS_ENDPOINT_URL.",
+        Description = "The node to contact, like https://s3-a.example.com:9000. Default: the nodes of the cluster file, "
+            + "$AWS_ENDPOINT_URL, or else the server on this host.",
         HelpName = "URL",
     };
 
@@ -57,17 +59,42 @@ internal sealed class TargetOptions
             option => option.Name is "--profile" or "--config" or "--endpoint" or "--tls-ca" or "--allow-http")
         : [];
 
-    /// <summary>The cluster file of <c>--config</c> or of the profile; null if there is none.</summary>
+    /// <summary>The cluster file of <c>--config</c>, of the profile or of this host; null if there is none.</summary>
     public string? ConfigOf(ParseResult result, CommandContext context)
-        => ProfileOf(result, context)?.Config ?? ValueOf(result, _config);
+        => ProfileOf(result, context) is { } profile ? profile.Config ?? ValueOf(result, _config) : FileOf(result, context);
+
+    /// <summary>True if the command line has <c>--endpoint</c>.</summary>
+    public bool HasEndpoint(ParseResult result) => ValueOf(result, _endpoint) is not null;
 
     /// <exception cref="StartupException">Something is missing; one line.</exception>
-    public StatusTarget Read(ParseResult result, CommandContext context)
+    public StatusTarget Read(ParseResult result, CommandContext context) => Read(
+        result, context, ProfileOf(result, context), new TargetFlags(AllowsHttp: result.GetValue(_http))
+        {
+            FindServer = variables => new ThisHost(variables, context.SystemRoot).FindServer(),
+        });
+
+    /// <summary>For a request that has no secret. Its server may not have started yet.</summary>
+    /// <exception cref="StartupException">A flag or a file is wrong.</exception>
+    public StatusTarget ReadUnsigned(ParseResult result, CommandContext context)
     {
-        (string? endpoint, string? ca, bool http) = (ValueOf(result, _endpoint), ValueOf(result, _ca), result.GetValue(_http));
-        StatusTarget target = ProfileOf(result, context)?.Resolve(endpoint, ca, http) ?? StatusTarget.Resolve(
-            ValueOf(result, _config) is { } path ? ClusterFile.Load(path) : null, endpoint, ca, context.Environment, http);
-        return target with { PinnedFile = Given.Find(context.Environment, StatusTarget.PinVariable)?.Text };
+        ConnectionProfile? profile = null;
+        try
+        {
+            profile = ProfileOf(result, context);
+        }
+        catch (StartupException) when (HasEndpoint(result) && result.GetValue(_profile) is null)
+        {
+            // The flags are enough, and the variables may be meant for another command.
+        }
+
+        StatusTarget target = Read(result, context, profile, new TargetFlags(AllowsHttp: true)
+        {
+            Signs = false,
+            FindServer = variables => new ThisHost(variables, context.SystemRoot).FindServer()
+                ?? HostOf(context).Configured().Find(),
+        });
+        return target.Endpoints.All(endpoint => endpoint.Scheme == "http") ? target with { CaFile = null, PinnedFiles = [] }
+            : target with { TrustsSystem = target.TrustsSystem || target.CaFile == context.Environment("AWS_CA_BUNDLE") };
     }
 
     /// <summary>
@@ -84,6 +111,8 @@ internal sealed class TargetOptions
         }
     }
 
+    private static ThisHost HostOf(CommandContext context) => new(context.Environment, context.SystemRoot);
+
     private static IEnumerable<OptionResult> OfParents(ParseResult result)
     {
         for (SymbolResult? above = result.CommandResult.Parent; above is CommandResult parent; above = above.Parent)
@@ -96,6 +125,21 @@ internal sealed class TargetOptions
     // 's3d --config FILE admin ...' must not reach the store that the variables name. Scripts with both must keep working.
     private static string? ValueOf(ParseResult result, Option<string?> option) => result.GetValue(option)
         ?? OfParents(result).FirstOrDefault(one => one.Option.Name == option.Name)?.Tokens[^1].Value;
+
+    private StatusTarget Read(ParseResult result, CommandContext context, ConnectionProfile? profile, TargetFlags flags)
+    {
+        flags = flags with { Endpoint = ValueOf(result, _endpoint), Ca = ValueOf(result, _ca) };
+        StatusTarget target = profile?.Resolve(flags) ?? StatusTarget.Resolve(
+            FileOf(result, context) is { } path ? ClusterFile.Load(path) : null, flags, context.Environment);
+        IEnumerable<string> own = target.Endpoints is [{ Scheme: "https" } only]
+            ? HostOf(context).RunningAt(only)?.PinnedFiles ?? []
+            : [];
+        string? named = Given.Find(context.Environment, StatusTarget.PinVariable)?.Text;
+        return target with { PinnedFiles = [.. target.PinnedFiles.Union(own).Append(named).OfType<string>()] };
+    }
+
+    private string? FileOf(ParseResult result, CommandContext context)
+        => ValueOf(result, _config) ?? (HasEndpoint(result) ? null : HostOf(context).FindClusterFile());
 
     private ConnectionProfile? ProfileOf(ParseResult result, CommandContext context)
     {

@@ -6,54 +6,71 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Commands;
 
-/// <summary><c>s3d wait</c>: returns when every node of a cluster file, or one of them, answers that it is ready.</summary>
+/// <summary><c>s3d wait</c>: returns when a node, or every node of a cluster file, answers that it is ready.</summary>
 internal static class WaitCommand
 {
     private const int DefaultTimeoutSeconds = 60;
 
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(2);
+
     public static Command Create(CommandContext context)
     {
-        var command = new Command("wait", "Wait until every node of a cluster file, or the node at an endpoint, is ready.");
-        Option<string?> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE" };
-        Option<string?> endpoint = new("--endpoint") { Description = "The URL of a node, instead of --config.", HelpName = "URL" };
-        Option<string?> ca = new("--tls-ca", "--ca") { Description = "The cluster's CA (PEM). Default: [tls] ca of the cluster file.", HelpName = "FILE" };
+        var command = new Command("wait", "Wait until a node, or every node of a cluster file, is ready. It needs no access key, "
+            + "and prints what it waits for to standard error.");
         Option<double> timeout = new("--timeout") { Description = "How many seconds to wait.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds };
         timeout.CustomParser = DurationOption.Seconds<double>;
-        Option<uint?> only = new("--node") { Description = "Wait for this node only.", HelpName = "N" };
+        Option<uint?> only = new("--node") { Description = "With a cluster file: wait for this node only.", HelpName = "N" };
         Option<string?> guide = new("--guide") { Description = "When all nodes are ready, print the endpoint, the credentials and commands to try. DIR is the cluster's data directory.", HelpName = "DIR" };
-        command.Options.Add(config);
-        command.Options.Add(endpoint);
-        command.Options.Add(ca);
         command.Options.Add(timeout);
         command.Options.Add(only);
         command.Options.Add(guide);
+        var target = new TargetOptions(command);
         command.SetAction((result, cancellation) => CommandLine.GuardAsync(context, async () =>
         {
             double seconds = result.GetValue(timeout);
             if (seconds is not (> 0 and < 86_400))
                 throw new StartupException("--timeout must be between 0 and 86400 seconds", ExitCode.Usage);
-            if ((result.GetValue(endpoint), result.GetValue(config) ?? result.GetValue(guide), result.GetValue(only)) is ({ } url, null, null))
+            string? path = target.HasEndpoint(result) ? null : target.ConfigOf(result, context);
+            ClusterFile? file = path is null ? null : ClusterFile.Load(path);
+            (uint? node, string? folder) = (result.GetValue(only), result.GetValue(guide));
+            if (file is null && (node is not null || folder is not null))
+                throw new StartupException("--node and --guide need --config FILE, without --endpoint", ExitCode.Usage);
+            if (node is not null && !file!.Nodes.Contains(node.Value))
+                throw new StartupException($"{path} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
+            if (await WaitAsync(context, Find, TimeSpan.FromSeconds(seconds), cancellation) is { } why)
             {
-                return await new ReadyClient(context.Time).WaitAsync(
-                    [StatusTarget.ParseEndpoint(url, allowsHttp: true)], result.GetValue(ca), TimeSpan.FromSeconds(seconds), cancellation)
-                    is [var why] ? throw new StartupException($"not ready after {seconds:0.#} s: {why}", ExitCode.Unreachable) : ExitCode.Ok;
+                string subject = file is null ? "" : node is null ? "the cluster is " : $"node {node} is ";
+                throw new StartupException($"{subject}not ready after {seconds:0.#} s: {why}", ExitCode.Unreachable);
             }
 
-            if (result.GetValue(config) is not { } path || result.GetValue(endpoint) is not null)
-                throw new StartupException("give either --config FILE, or --endpoint URL without --node and --guide", ExitCode.Usage);
-            ClusterFile file = ClusterFile.Load(path);
-            uint[] nodes = [.. file.Nodes.Where(node => node == (result.GetValue(only) ?? node))];
-            if (nodes.Length == 0)
-                throw new StartupException($"{path} does not have node {result.GetValue(only)}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
-            string? caFile = result.GetValue(ca) ?? StatusTarget.TlsCaOf(file);
-            IReadOnlyList<string> waiting = await new ReadyClient(context.Time, file.Settings.Has(NodeSetting.Cert)).WaitAsync(
-                [.. nodes.Select(node => StatusTarget.EndpointOf(file, node))], caFile, TimeSpan.FromSeconds(seconds), cancellation);
-            if (waiting.Count > 0)
-                throw new StartupException($"{(nodes.Length < file.Nodes.Count ? $"node {nodes[0]}" : "the cluster")} is not ready after {seconds:0.#} s: {string.Join("; ", waiting)}", ExitCode.Unreachable);
-            if (result.GetValue(guide) is { } folder)
-                Guide.Write(context.Out, file, Path.GetFullPath(path), caFile ?? "", folder, Guide.MetricsPages(file, context.Environment));
+            if (folder is not null)
+                Guide.Write(context.Out, file!, Path.GetFullPath(path!), Find().CaFile ?? "", folder, Guide.MetricsPages(file!, context.Environment));
             return ExitCode.Ok;
+
+            StatusTarget Find() => target.ReadUnsigned(result, context) is var all && node is { } number
+                ? all with { Endpoints = [StatusTarget.EndpointOf(file!, number)] }
+                : all;
         }));
         return command;
+    }
+
+    // Each round looks for the target again, because a server on this host tells its scheme only once it has started.
+    private static async Task<string?> WaitAsync(
+        CommandContext context, Func<StatusTarget> find, TimeSpan limit, CancellationToken cancellation)
+    {
+        long started = context.Time.GetTimestamp();
+        string? said = null;
+        for (TimeSpan left = limit; ;)
+        {
+            IReadOnlyList<string> waiting =
+                await new ReadyClient(context.Time).WaitAsync(find(), left < Round ? left : Round, cancellation);
+            string? why = waiting.Count == 0 ? null : string.Join("; ", waiting);
+            bool wasLast = left <= Round;
+            left = limit - context.Time.GetElapsedTime(started);
+            if (why is null || wasLast || left <= TimeSpan.Zero)
+                return why;
+            if (why != said)
+                context.Error.WriteLine($"Waiting for {said = why}");
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
@@ -25,6 +26,9 @@ internal sealed record NodeContext(
 
     private readonly long _startedAt = TimeProvider.System.GetTimestamp();
     private readonly IReadOnlyList<uint> _nodes = Plan.Cluster.Nodes;
+
+    /// <inheritdoc cref="NodeProcess.Announce"/>
+    public required Action<NodePlan, X509Certificate2?> Announce { get; init; }
 
     public CurrentCluster Cluster { get; } = new(Plan, Membership, Node);
 

@@ -61,7 +61,11 @@ internal sealed partial class PublicCertificate
     }
 
     /// <summary>Takes new files while the node runs.</summary>
-    public FileWatch Watch(ILogger log, bool often) => new Renewal(this, _files, log, often);
+    public FileWatch Watch(ILogger log, bool often, Action renewed) => new Renewal(_files, often, () =>
+    {
+        Renew(log);
+        renewed();
+    });
 
     private void Renew(ILogger log)
     {
@@ -123,10 +127,10 @@ internal sealed partial class PublicCertificate
             + "The node keeps the old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
 
-    private sealed class Renewal(PublicCertificate certificate, CertificateFiles files, ILogger log, bool often) : FileWatch(
+    private sealed class Renewal(CertificateFiles files, bool often, Action renew) : FileWatch(
         "the certificate for clients", [.. files.Others.Prepend(files).SelectMany(one => new[] { one.Cert, one.Key })], often)
     {
-        protected override void Renew() => certificate.Renew(log);
+        protected override void Renew() => renew();
     }
 
     private sealed record Loaded(SslStreamCertificateContext Context, string? Omitted);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
@@ -5,7 +6,7 @@ using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Nodes;
 
-/// <summary>Tells health checks and <c>s3d status</c> in the same container where the node listens.</summary>
+/// <summary>Tells health checks and the commands on the same host where the node listens.</summary>
 internal static class EndpointFile
 {
     /// <summary>Writes the URL of S3 into the file that the variable names, if it names one.</summary>
@@ -16,12 +17,44 @@ internal static class EndpointFile
         (string scheme, HostPort address) = node.Self.Ports.Main;
         try
         {
-            File.WriteAllText(
-                path, $"{scheme}://{(HostAddress.IsWildcard(address.Host) ? address with { Host = "127.0.0.1" } : address)}\n");
+            File.WriteAllText(path, $"{LocalServer.EndpointOf(scheme, address).OriginalString}\n");
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             context.Error.WriteLine($"s3d: warning: health checks will not find the node: {error.Message}");
         }
+    }
+
+    /// <summary>Writes the <see cref="ServerRecord"/>. Commands reach a node with its own CA file through that file.</summary>
+    /// <param name="context">Has the variables.</param>
+    /// <param name="node">Its ports are open.</param>
+    /// <param name="certificate">The one that it presents to its own host; null for plain HTTP.</param>
+    public static void WriteRecord(CommandContext context, NodePlan node, X509Certificate2? certificate)
+    {
+        (string scheme, HostPort address) = node.Self.Ports.Main;
+        Uri endpoint = LocalServer.EndpointOf(scheme, address);
+        if (node.Self.Tls is not null || ServerRecord.PathOf(context.Environment, endpoint) is not { } path)
+            return;
+
+        // The user's home may be a data directory, and those hold nothing but the store.
+        string home = DirectoryOf(node.Self.Folder);
+        if (context.Environment(StatusTarget.EndpointFileVariable) is not { Length: > 0 }
+            && node.Disks.Select(disk => DirectoryOf(disk.Folder)).Append(home).Any(one => LocalPaths.IsWithin(path, one)))
+            return;
+        var record = new ServerRecord(
+            endpoint, node.Cluster.Region, node.Self.Accounts[0].AccessKeyId, home, [.. node.Self.MasterKeyFiles],
+            Environment.ProcessId);
+        try
+        {
+            record.Write(path, certificate?.ExportCertificatePem());
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A service account often has no writable home, and a plain server is found without the file.
+            if (certificate is not null)
+                context.Error.WriteLine($"s3d: warning: commands on this host may need --endpoint: {error.Message}");
+        }
+
+        static string DirectoryOf(string inStore) => Path.GetFullPath(Path.Combine(inStore, "..", ".."));
     }
 }

@@ -82,7 +82,10 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
             // cancelled while it starts logs a failure.
             using var limit = new CancellationTokenSource();
             using CancellationTokenRegistration late = cancel.Register(() => limit.CancelAfter(NodeGroup.StopTimeout));
-            running = new(new NodeContext(plan, membership, node, trust, meters, loggers, loggers.CreateLogger<RunningNode>()));
+            running = new(new NodeContext(plan, membership, node, trust, meters, loggers, loggers.CreateLogger<RunningNode>())
+            {
+                Announce = process.Announce,
+            });
             await running.OpenAsync(process.Ports, limit.Token);
             return running;
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography.X509Certificates;
 using Predastore.Actors.Raft.Repair;
 using Predastore.Http.Server;
 using Predastore.Shards.Transport;
@@ -13,6 +14,12 @@ internal sealed class NodeProcess(ReservedPorts ports)
 
     /// <summary>Keeps the ports of clients open during a restart.</summary>
     public ReservedPorts Ports => ports;
+
+    /// <summary>
+    /// Called when a node has opened its ports for clients, and after each renewal, with the certificate that it presents to
+    /// its own host. That is null without a certificate for clients.
+    /// </summary>
+    public Action<NodePlan, X509Certificate2?> Announce { get; init; } = (_, _) => { };
 
     public InProcessHub Hub => _hub.Value;
 

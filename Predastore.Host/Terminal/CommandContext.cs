@@ -24,6 +24,9 @@ internal sealed record CommandContext
     /// <summary>The service manager that started this process; null if it does not want to hear from it.</summary>
     public ISystemdNotifier? ServiceManager { get; init; }
 
+    /// <summary>The directory in which <c>/etc</c> and <c>/run</c> are; null to ignore what a package has installed.</summary>
+    public string? SystemRoot { get; init; }
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Asks running nodes to stop, beside SIGTERM and SIGINT.</summary>
@@ -37,6 +40,7 @@ internal sealed record CommandContext
         Environment = System.Environment.GetEnvironmentVariable,
         Variables = () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
         StartNode = startNode,
+        SystemRoot = OperatingSystem.IsLinux() ? "/" : null,
         ServiceManager = new SystemdNotifier() is { IsEnabled: true } systemd ? systemd : null,
     };
 }

@@ -108,6 +108,7 @@ END
   verify
   ls -d /srv/disk{1,2}/_predastore /{home,tmp,usr/local/share}/minio/_predastore > /dev/null
   MINIO_CONFIG_ENV_FILE=$SETTINGS s3d admin upgrade status > /dev/null
+  s3d admin upgrade status > /dev/null
   fails logged 'has no effect'
 }
 

@@ -21,20 +21,24 @@ internal sealed record ConnectionProfile(string Name)
     public bool AllowsHttp { get; init; }
 
     /// <summary>The target of this profile. The flags override it, and the environment is ignored.</summary>
-    public StatusTarget Resolve(string? endpoint, string? ca, bool allowsHttp)
+    public StatusTarget Resolve(TargetFlags flags)
     {
-        if ((Config ?? endpoint ?? Endpoint) is null)
+        if ((Config ?? flags.Endpoint ?? Endpoint) is null)
             throw new StartupException($"profile {Name} has no endpoint_url; add it, or give --endpoint URL", ExitCode.Usage);
-        if (Config is null && (KeyId is null || Secret is null))
+        if (flags.Signs && Config is null && (KeyId is null || Secret is null))
         {
             throw new StartupException(
                 $"profile {Name} has no long-term access key; give it aws_access_key_id and aws_secret_access_key, "
                 + "and no role_arn or aws_session_token", ExitCode.Usage);
         }
 
-        return StatusTarget.Resolve(
-            Config is null ? null : ClusterFile.Load(Config), endpoint ?? Endpoint, ca ?? CaFile, Variable,
-            allowsHttp || (AllowsHttp && endpoint is null));
+        TargetFlags completed = flags with
+        {
+            Endpoint = flags.Endpoint ?? Endpoint,
+            Ca = flags.Ca ?? CaFile,
+            AllowsHttp = flags.AllowsHttp || (AllowsHttp && flags.Endpoint is null),
+        };
+        return StatusTarget.Resolve(Config is null ? null : ClusterFile.Load(Config), completed, Variable);
     }
 
     /// <summary>Omits the secret, which a record would print.</summary>

@@ -22,7 +22,7 @@ internal static class ProfileChoice
         if ((named ?? Value("S3D_PROFILE")) is { } name)
             return saved.Find(name) ?? AwsProfiles.Find(name, environment) ?? throw saved.Missing(name);
         bool hasKey = Value("AWS_ACCESS_KEY_ID") is not null;
-        string? local = StatusTarget.LocalEndpoint(environment, root: null);
+        string? local = StatusTarget.WrittenEndpoint(environment);
         bool hasEndpoint = hasEndpointFlag || (Value("AWS_ENDPOINT_URL") ?? local) is not null;
         if (StatusTarget.RootOf(environment) is not null || (hasKey && hasEndpoint))
             return null;

@@ -30,7 +30,7 @@ internal static class MemberLoop
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));
         StartAttempt? attempt = null;
         using var ports = new ReservedPorts(Restarts, context.Time);
-        var process = new NodeProcess(ports);
+        var process = new NodeProcess(ports) { Announce = (node, own) => EndpointFile.WriteRecord(context, node, own) };
         while (true)
         {
             using var restart = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);

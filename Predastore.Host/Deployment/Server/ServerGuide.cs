@@ -1,6 +1,9 @@
+using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Plans;
+using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -9,6 +12,8 @@ namespace Predastore.Host.Deployment.Server;
 /// </summary>
 internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven, IReadOnlyList<string> folders, string rewind)
 {
+    private const string PrivateCa = "\n  # If a private CA has issued the certificate: export AWS_CA_BUNDLE=CA_FILE";
+
     public void Write(TextWriter output, bool hidesKey)
     {
         (string scheme, HostPort address) = node.Self.Ports.Main;
@@ -29,7 +34,7 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
             To try it, in a shell:
               export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}
               export AWS_ACCESS_KEY_ID={(showsKey ? root.Id : "ROOT_USER")}
-              export AWS_SECRET_ACCESS_KEY={(showsKey ? root.Secret : "ROOT_PASSWORD")}
+              export AWS_SECRET_ACCESS_KEY={(showsKey ? root.Secret : "ROOT_PASSWORD")}{(scheme == "https" ? PrivateCa : "")}
               aws s3 mb s3://demo
               {ThisProgram.Name} status
             """);
@@ -40,8 +45,29 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
     /// <summary>The line that MinIO prints to stderr when it is ready. Testcontainers for Rust waits for it.</summary>
     public string ApiLine() => $"API: {UrlOf(node.Self.Ports.Main.Scheme, node.Self.Ports.Main.Address)}";
 
-    private static string UrlOf(string scheme, HostPort at)
-        => $"{scheme}://{(HostAddress.IsWildcard(at.Host) ? at with { Host = "localhost" } : at)}";
+    /// <summary>The first of some hosts that a certificate covers, or else a name of the certificate.</summary>
+    internal static string CoveredHost(X509Certificate2 certificate, string[] hosts)
+        => Array.Find(hosts, host => Uri.CheckHostName(host) != UriHostNameType.Unknown && certificate.MatchesHostname(host))
+            ?? NodeCertificate.NamesOf(certificate).OrderBy(name => name.StartsWith('*')).FirstOrDefault()
+                ?.Replace("*", "HOST", StringComparison.Ordinal)
+            ?? hosts[0];
+
+    private string UrlOf(string scheme, HostPort at)
+    {
+        string own = HostAddress.IsWildcard(at.Host) ? "localhost" : at.Host;
+        string[] hosts = [own, node.Cluster.HostOf(node.Node), Dns.GetHostName()];
+        try
+        {
+            if (scheme == "https" && node.Self is { Tls: null, Ports.Certificate.Cert: var file })
+                return $"https://{at with { Host = CoveredHost(PemText.Chain(PemText.Read(file), file)[0], hosts) }}";
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
+        {
+            // The file is being renewed. The node has its own copy.
+        }
+
+        return $"{scheme}://{at with { Host = own }}";
+    }
 
     private static string Safety(NodePlan node) => node.Cluster switch
     {

@@ -1,5 +1,8 @@
+using System.Net.Security;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Problems;
+using Predastore.Host.Client;
+using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Http.Server;
 using Predastore.Shards.Transport;
@@ -15,17 +18,33 @@ internal sealed class CertificateFeature(NodeContext context) : NodeFeature
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with
     {
-        CertificateFor = host => _public?.For(host, context.Trust?.CertificateContext) ?? context.Trust!.CertificateContext,
+        CertificateFor = host => For(host) ?? context.Trust!.CertificateContext,
         Authority = context.Plan.Self is { Ports: { Certificate: null, IsConsolePlain: false }, Tls.CaFile: var ca }
             ? () => PemText.Certificates(PemText.Read(ca), ca).ExportCertificatePems() + "\n"
             : null,
     };
+
+    public override Task OpenAsync(CancellationToken cancel)
+    {
+        Announce();
+        return Task.CompletedTask;
+    }
 
     public override IEnumerable<Job> Jobs(S3Endpoint gateway)
     {
         if (context.Plan.Self.Tls is { } tls)
             yield return new CertificateWatch(tls, context.Trust!, context.Log, context.Plan.IsDevelopment).Job;
         if (_public is not null)
-            yield return _public.Watch(context.Log, context.Plan.IsDevelopment).Job;
+            yield return _public.Watch(context.Log, context.Plan.IsDevelopment, Announce).Job;
+    }
+
+    // Clients can verify a node's own certificate only if its CA is a file. The others are only for the traffic between nodes.
+    private SslStreamCertificateContext? For(string host)
+        => _public?.For(host, context.Plan.Self.Tls is null ? null : context.Trust?.CertificateContext);
+
+    private void Announce()
+    {
+        (string scheme, HostPort address) = context.Plan.Self.Ports.Main;
+        context.Announce(context.Plan, For(LocalServer.EndpointOf(scheme, address).IdnHost)?.TargetCertificate);
     }
 }

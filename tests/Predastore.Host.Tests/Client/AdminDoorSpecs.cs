@@ -80,7 +80,7 @@ public sealed partial class AdminDoorSpecs
         Assert.Equal(answers.Count(status => status == 200), _runs);
 
         // What s3d itself signs with.
-        Assert.Equal(file.Auths[answers.IndexOf(200)], StatusTarget.Resolve(file, null, null, _ => null).Credentials);
+        Assert.Equal(file.Auths[answers.IndexOf(200)], StatusTarget.Resolve(file, new(), _ => null).Credentials);
     }
 
     [Theory]

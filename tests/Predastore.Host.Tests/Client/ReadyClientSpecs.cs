@@ -40,5 +40,7 @@ public sealed class ReadyClientSpecs : FolderSpecs
     }
 
     private Task<IReadOnlyList<string>> WaitAsync(FakeDoor door, TimeSpan timeout) =>
-        new ReadyClient(TimeProvider.System).WaitAsync([door.Address], Temp.Write("ca.pem", door.CaPem), timeout, CancellationToken.None);
+        new ReadyClient(TimeProvider.System).WaitAsync(
+            new StatusTarget([door.Address], Temp.Write("ca.pem", door.CaPem), RealDoor.Region, RealDoor.Admin), timeout,
+            CancellationToken.None);
 }

@@ -27,6 +27,9 @@ internal sealed class CommandRunner : IDisposable
     /// <summary>What systemd would hear.</summary>
     public FakeServiceManager? ServiceManager { get; set; }
 
+    /// <summary>Where the files of the package are; null if it is not installed.</summary>
+    public string? SystemRoot { get; set; }
+
     public void Stop() => _stop.Cancel();
 
     /// <summary>Reads the output of a command that still writes. A synchronized writer locks itself.</summary>
@@ -45,6 +48,7 @@ internal sealed class CommandRunner : IDisposable
         Environment = Environment.GetValueOrDefault,
         Variables = () => Environment.Keys,
         StartNode = Launcher.StartAsync,
+        SystemRoot = SystemRoot,
         Stop = _stop.Token,
     };
 

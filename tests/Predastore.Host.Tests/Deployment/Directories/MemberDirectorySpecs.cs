@@ -4,6 +4,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Restores;
 using Predastore.Testing.Disk;
 
@@ -100,7 +101,9 @@ public sealed class MemberDirectorySpecs : FolderSpecs
         (variables[RootKey.User], variables[RootKey.Password]) = ("admin", "a-long-secret");
         Assert.Equal((9000, "admin"), (Resolve().Endpoints.Single().Port, Resolve().Credentials.AccessKeyId));
 
-        StatusTarget Resolve() => StatusTarget.Resolve(FileWith("-"), null, null, variables.GetValueOrDefault);
+        StatusTarget Resolve() => StatusTarget.Resolve(
+            FileWith("-"), new TargetFlags { FindServer = own => new ThisHost(own, null).FindServer() },
+            variables.GetValueOrDefault);
     }
 
     [Fact]

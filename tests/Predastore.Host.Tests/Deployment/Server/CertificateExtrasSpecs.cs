@@ -36,7 +36,7 @@ public sealed class CertificateExtrasSpecs : IDisposable
         Assert.Equal([inner, outer, inner], [Shown("inner.test"), Shown("outer.test"), Shown("hidden.test")]);
         Assert.Contains("certs/broken is ignored", _server.Error);
         Assert.Contains(served.Problems(served.Ends), problem => problem.Subject.Contains("outer/public.crt"));
-        FileWatch watch = served.Watch(NullLogger.Instance, often: false);
+        FileWatch watch = served.Watch(NullLogger.Instance, often: false, () => { });
         watch.Look();
         string renewed = Issue("certs/outer", "outer.test");
         watch.Look();
