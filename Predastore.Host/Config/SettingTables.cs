@@ -9,6 +9,8 @@ internal sealed class SettingTables
 
     public bool IsEmpty => _tables.Count == 0;
 
+    public IEnumerable<string> Names => _tables.Keys;
+
     public IEnumerable<SettingEntry> Entries => _tables.SelectMany(table => table.Value
         .Select(pair => new SettingEntry(table.Key, pair.Key, Format(pair.Value))).DefaultIfEmpty(new(table.Key, "", "")));
 
@@ -61,6 +63,8 @@ internal sealed class SettingTables
     /// <summary>Adds a table without keys. An empty <c>[metrics]</c> switches them on.</summary>
     public void Add(string table) => _tables.TryAdd(table, []);
 
+    public void Remove(string table) => _tables.Remove(table);
+
     /// <summary>A TOML string.</summary>
     public static string Quote(string text) => $"\"{string.Concat(text.Select(
         one => one is '"' or '\\' ? $"\\{one}" : char.IsControl(one) ? $"\\u{(int)one:X4}" : $"{one}"))}\"";
@@ -82,15 +86,7 @@ internal sealed class SettingTables
 
     /// <summary>Puts these tables in the place of one table of a text. If it can, it keeps the comments of the others.</summary>
     public string ReplaceIn(string toml, string table)
-    {
-        SettingTables others = Parse(toml, "settings");
-        others._tables.Remove(table);
-        string[] lines = toml.Split('\n');
-        string[] before = [.. lines.TakeWhile(line => !line.StartsWith($"[{table}]", StringComparison.Ordinal))];
-        string kept = string.Join('\n', before.Concat(lines.Skip(before.Length + 1).SkipWhile(line => !line.StartsWith('['))));
-        bool isExact = Parse(kept, "settings").Entries.SequenceEqual(others.Entries);
-        return $"{(isExact ? kept : others.ToToml()).TrimEnd()}\n{ToToml()}".TrimStart();
-    }
+        => $"{new SettingAssignment(table, null, null).ApplyTo(toml).TrimEnd()}\n{ToToml()}".TrimStart();
 
     /// <summary>The tables as TOML, each after an empty line.</summary>
     public string ToToml() => string.Concat(_tables.Select(

@@ -8,6 +8,8 @@ namespace Predastore.Http.Admin;
 /// <summary>The audit rows of admin actions.</summary>
 public static class AdminAudit
 {
+    private const int DetailCharsMax = 2000;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -50,6 +52,17 @@ public static class AdminAudit
                 await Task.Delay(Pause);
             }
         }
+    }
+
+    /// <summary>Adds a detail to the row of a command of the current change. A long one is cut.</summary>
+    public static Command WithDetail(Command command, string detail)
+    {
+        if (ChangeScope.Current?.Describe(command) is not { } row)
+            return command;
+        row.Target = $"{row.Target} {string.Concat(detail.EnumerateRunes().Take(DetailCharsMax))}".Trim()
+            + (detail.EnumerateRunes().Count() > DetailCharsMax ? "..." : "");
+        command.Audit = row;
+        return command;
     }
 
     /// <summary>Gives a command of the current change a row with these words. The command and its row are applied together.</summary>

@@ -70,7 +70,9 @@ internal sealed class BackupScheduleCommand
         (SettingTables tables, BackupTable? wanted) = Read(result);
         BackupSchedule before = await calls.RunAsync(BackupActions.Status);
         RequireInForce(
-            await SettingsEdit.RunAsync(calls, result, _proof, toml => new SettingsChange(tables.ReplaceIn(toml, Table))),
+            await SettingsEdit.RunAsync(
+                calls, result, _proof, isDryRun: false,
+                stored => Task.FromResult(new SettingsChange(tables.ReplaceIn(stored.Toml, Table)))),
             calls.Progress);
 
         // The first attempt shows whether the leader can write to the repository.

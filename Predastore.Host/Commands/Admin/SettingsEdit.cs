@@ -13,10 +13,11 @@ internal static class SettingsEdit
 
     /// <summary>The change is refused if the settings that <paramref name="edit"/> gets have been replaced meanwhile.</summary>
     public static async Task<SettingsDocument> RunAsync(
-        AdminCalls calls, ParseResult result, HostProofOptions proof, Func<string, SettingsChange> edit)
+        AdminCalls calls, ParseResult result, HostProofOptions proof, bool isDryRun,
+        Func<SettingsDocument, Task<SettingsChange>> edit)
     {
         SettingsDocument before = await calls.RunAsync(SettingsActions.Show);
-        SettingsChange change = edit(before.Toml) with { IfRevision = before.Revision };
+        SettingsChange change = await edit(before) with { IfRevision = before.Revision };
 
         // Below feature level 5, a node may know only the proof that needs a member file.
         if (before.Nodes is null && result.GetValue(proof.Directory) is { } directory)
@@ -27,9 +28,9 @@ internal static class SettingsEdit
         else if (proof.AreGiven(result))
             change = change with { Proof = SharedSettings.ProofOf(change, proof.Read(result, calls.Context)) };
 
-        SettingsDocument after = await calls.RunAsync(SettingsActions.Set, change);
+        SettingsDocument after = await calls.RunAsync(isDryRun ? SettingsActions.Check : SettingsActions.Set, change);
         IEnumerable<string> lines = SettingTables.Parse(before.Toml, Source).DiffTo(SettingTables.Parse(after.Toml, Source));
-        foreach (string line in lines.DefaultIfEmpty("No setting has changed."))
+        foreach (string line in lines.DefaultIfEmpty(isDryRun ? "No setting would change." : "No setting has changed."))
             calls.Progress.WriteLine(line);
         return after;
     }

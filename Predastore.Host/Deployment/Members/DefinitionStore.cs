@@ -34,22 +34,27 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
             if (!member.IsProvisional)
                 return stored;
             ClusterDefinition first = await member.Input.ImportAsync(member.Definition, store, cancel);
-            await TryWriteAsync(DefinitionImport.Replace(stored, first), stored, cancel);
+            await TryWriteAsync(DefinitionImport.Replace(stored, first), stored, "", cancel);
         }
 
         throw Contended();
     }
 
     /// <summary>Changes the newest definition. After a conflict, the change is called again.</summary>
-    public async Task<ClusterDefinition> ChangeAsync(Func<ClusterDefinition, ClusterDefinition> change, CancellationToken cancel)
+    public Task<ClusterDefinition> ChangeAsync(Func<ClusterDefinition, ClusterDefinition> change, CancellationToken cancel)
+        => ChangeAsync(known => Task.FromResult((change(known), "")), cancel);
+
+    /// <summary>The same for a change that has to wait, and that says in its audit row what it does.</summary>
+    public async Task<ClusterDefinition> ChangeAsync(
+        Func<ClusterDefinition, Task<(ClusterDefinition Next, string Detail)>> change, CancellationToken cancel)
     {
         for (int attempt = 0; attempt < AttemptsMax; attempt++)
         {
             ClusterDefinition? stored = await RefreshAsync(cancel);
-            ClusterDefinition next = change(member.Definition);
+            (ClusterDefinition next, string detail) = await change(member.Definition);
             if (next.IsSameAs(stored))
                 return next;
-            if (await TryWriteAsync(next, stored, cancel) is { } written)
+            if (await TryWriteAsync(next, stored, detail, cancel) is { } written)
             {
                 member.Redefine(written.Merge);
                 return written;
@@ -63,13 +68,15 @@ internal sealed class DefinitionStore(IObjectStore store, LocalMember member)
         => new(StoreFailure.Unavailable, "Other nodes keep changing the list of hosts. Try again.");
 
     private async Task<ClusterDefinition?> TryWriteAsync(
-        ClusterDefinition next, ClusterDefinition? stored, CancellationToken cancel)
+        ClusterDefinition next, ClusterDefinition? stored, string detail, CancellationToken cancel)
     {
         next = next with { Version = Math.Max(next.Version, stored?.Version ?? 0) + 1 };
         var row = new DefinitionRow { Version = next.Version, Document = ByteString.CopyFrom(next.Encode()) };
         if (row.Document.Length > ClusterDefinition.BytesMax)
             throw new AdminException(AdminFault.Refused, "The list of hosts would be too large. Use shorter directory paths.");
         var command = new Command { SetDefinition = new SetDefinition { Row = row, IfVersion = stored?.Version ?? 0 } };
+        if (detail is not "")
+            command = AdminAudit.WithDetail(command, detail);
         return await store.ExecuteAsync(command, cancel) is { Code: ResultCode.ResultOk } ? next : null;
     }
 }

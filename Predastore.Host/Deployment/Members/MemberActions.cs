@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
@@ -21,6 +23,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
     [
         SettingsActions.Show.By(ShowAsync),
         SettingsActions.Set.By(SetAsync),
+        SettingsActions.Check.By(CheckAsync),
         SettingsActions.ConfirmSaved.By(ConfirmSavedAsync),
         MasterKeyActions.Distribute.By(DistributeAsync),
     ];
@@ -43,6 +46,10 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         };
     }
 
+    // The seed of the cluster's CA may be derived from the ID, so that is not shown.
+    private static string NameOf(ClusterDefinition definition)
+        => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"settings of {definition.Id}")), 0, 8);
+
     private async Task<SettingsDocument> ShowAsync(CancellationToken cancel)
     {
         await _store.RefreshAsync(cancel);
@@ -51,31 +58,44 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
 
     private async Task<SettingsDocument> SetAsync(SettingsChange change, CancellationToken cancel)
     {
-        await _store.RefreshAsync(cancel);
-        await RequireTransportAsync(Apply(member.Definition).Values().Of(NodeSetting.TransportKind), cancel);
-        return await DocumentOfAsync(await _store.ChangeAsync(known => known with { Settings = Apply(known) }, cancel), cancel);
+        return await DocumentOfAsync(await _store.ChangeAsync(ChangeAsync, cancel), cancel);
 
-        SharedSettings Apply(ClusterDefinition known)
+        async Task<(ClusterDefinition, string)> ChangeAsync(ClusterDefinition known)
         {
-            SharedSettings next = known.Settings.Apply(change, member.Authority, node.Masters.Keys.Current);
-            if (change.Proof is null && next != known.Settings && known.GuardsAllSettings)
-            {
-                throw new AdminException(AdminFault.Refused, "A change of the settings of this store needs access to a host. "
-                    + "Run the command on a host, and add --data-dir DIR or --encryption-key-file FILE.");
-            }
-
-            next.RequireLevel(node.Store.FeatureLevel);
-            return next;
+            SharedSettings next = await ApplyAsync(change, known, cancel);
+            IEnumerable<string> difference = known.Settings.Values().ToTables().DiffTo(next.Values().ToTables());
+            return (known with { Settings = next }, string.Join("; ", difference.DefaultIfEmpty("(no setting changed)")));
         }
     }
 
-    // The nodes restart one at a time, so the first one with the new transport must still reach all others.
-    private async Task RequireTransportAsync(TransportChoice kind, CancellationToken cancel)
+    private async Task<SettingsDocument> CheckAsync(SettingsChange change, CancellationToken cancel)
     {
-        if (kind == TransportChoice.Auto || kind == member.Definition.Settings.Values().Of(NodeSetting.TransportKind))
+        await _store.RefreshAsync(cancel);
+        ClusterDefinition known = member.Definition;
+        return new((await ApplyAsync(change, known, cancel)).Toml, known.Settings.Revision, Store: NameOf(known));
+    }
+
+    private async Task<SharedSettings> ApplyAsync(SettingsChange change, ClusterDefinition known, CancellationToken cancel)
+    {
+        SharedSettings next = known.Settings.Apply(change, member.Authority, node.Masters.Keys.Current);
+        if (change.Proof is null && next != known.Settings && known.GuardsAllSettings)
+        {
+            throw new AdminException(AdminFault.Refused, "A change of the settings of this store needs access to a host. "
+                + "Run the command on a host, and add --data-dir DIR or --encryption-key-file FILE.");
+        }
+
+        next.RequireLevel(node.Store.FeatureLevel);
+        await RequireTransportAsync(next.Values().Of(NodeSetting.TransportKind), known, cancel);
+        return next;
+    }
+
+    // The nodes restart one at a time, so the first one with the new transport must still reach all others.
+    private async Task RequireTransportAsync(TransportChoice kind, ClusterDefinition known, CancellationToken cancel)
+    {
+        if (kind == TransportChoice.Auto || kind == known.Settings.Values().Of(NodeSetting.TransportKind))
             return;
         uint?[] nodes = await AskAllAsync<uint?>(
-            new PeerRequest(Definition: member.Definition) { AsksSettings = true },
+            new PeerRequest(Definition: known) { AsksSettings = true },
             (number, reply) => reply.Transport == kind || reply.Transport == TransportChoice.Auto ? null : number, cancel);
         if (nodes.Length > 1 && string.Join(", ", nodes.OfType<uint>().Order()) is { Length: > 0 } unable)
         {
@@ -91,7 +111,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         NodeSettingsState[] nodes = await AskAllAsync(
             new PeerRequest(Definition: definition) { AsksSettings = asks },
             (number, response) => response.Settings ?? new NodeSettingsState(number, null, []), cancel);
-        return new SettingsDocument(definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null);
+        return new SettingsDocument(definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null, NameOf(definition));
     }
 
     private async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)

@@ -16,7 +16,21 @@ public static class SettingsActions
     {
         Needs = ["admin:ConfigUpdate"],
         UnderLock = LockRule.Allowed,
-        Examples = ["settings set --file settings.toml --data-dir /mnt/disk1"],
+        Examples =
+        [
+            "settings set s3.disk_reserve=2% s3.domains=s3.example.com --data-dir /mnt/disk1",
+            "settings set --unset s3.domains --data-dir /mnt/disk1",
+            "settings set --file settings.toml --data-dir /mnt/disk1",
+        ],
+    };
+
+    // Not a field of the change: a node of version 0.5.0 would ignore that, and store the settings.
+    public static readonly AdminContract<SettingsChange, SettingsDocument> Check = new(
+        "settings/check", AdminEffect.Reads, SettingsJson.Default.SettingsChange, SettingsJson.Default.SettingsDocument,
+        "Refuse what settings/set would refuse, but store nothing. The response has the new text and the current revision.")
+    {
+        Needs = ["admin:ConfigUpdate"],
+        Examples = ["settings set --file settings.toml --data-dir /mnt/disk1 --dry-run"],
     };
 
     public static readonly AdminContract<SavedKeys, SavedKeys> ConfirmSaved = new(
@@ -28,14 +42,16 @@ public static class SettingsActions
         Examples = ["master-key confirm-saved --file /media/safe/master.key"],
     };
 
-    internal static AdminContract[] All => [Show, Set, ConfirmSaved];
+    internal static AdminContract[] All => [Show, Set, Check, ConfirmSaved];
 }
 
 /// <summary>The shared settings.</summary>
 /// <param name="Toml">The tables [s3], [metrics], [backup], [nats] and [vault] of a cluster file.</param>
 /// <param name="Revision">Identifies these settings. Each change gets a new one.</param>
 /// <param name="Nodes">How each node applies them; null below feature level 5.</param>
-public sealed record SettingsDocument(string Toml, string Revision, IReadOnlyList<NodeSettingsState>? Nodes = null);
+/// <param name="Store">Tells the settings of this store from those of others; null before version 0.6.0.</param>
+public sealed record SettingsDocument(
+    string Toml, string Revision, IReadOnlyList<NodeSettingsState>? Nodes = null, string? Store = null);
 
 /// <summary>The shared settings on one node.</summary>
 /// <param name="Revision">The newest revision that it has; null if it does not respond.</param>
@@ -45,7 +61,7 @@ public sealed record SettingsDocument(string Toml, string Revision, IReadOnlyLis
 public sealed record NodeSettingsState(
     uint Node, string? Revision, IReadOnlyList<string> Overridden, string? File = null, bool NeedsRestart = false);
 
-/// <summary>The request of <c>settings/set</c>.</summary>
+/// <summary>The request of <c>settings/set</c> and <c>settings/check</c>.</summary>
 /// <param name="Toml">All settings, at most 16 KiB.</param>
 /// <param name="IfRevision">Refuse the change unless the current settings have this revision.</param>
 /// <param name="Proof">

@@ -50,7 +50,7 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         Assert.All(["join cluster", "settings/set", "master-key/confirm-saved"], action => Assert.Contains(action, audit));
 
         // These hosts each listen on one address, so they use TLS. The first one to restart with QUIC would be cut off.
-        string[] set = ["admin", "settings", "set", "--file", settings, "--endpoint", _hosts.Url(1)];
+        string[] set = ["admin", "settings", "set", "--file", settings, "--yes", "--endpoint", _hosts.Url(1)];
         File.WriteAllText(settings, "[transport]\nkind = 'quic'\n");
         CommandResult refused = await S3dProcess.RunAsync([.. set, "--data-dir", _hosts.Data(2)], _hosts.Variables);
         Assert.Contains("nodes 1, 2, 3", refused.Error);

@@ -34,7 +34,7 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : HostsSpecs
 
         string settings = _hosts.PathOf("settings.toml");
         File.WriteAllText(settings, $"[backup]\nrepository = \"{_hosts.PathOf("backups")}\"\nevery = \"6h\"\n");
-        await _hosts.AdminAsync(3, "settings", "set", "--file", settings, "--data-dir", _hosts.Data(3));
+        await _hosts.AdminAsync(3, "settings", "set", "--file", settings, "--yes", "--data-dir", _hosts.Data(3));
         await _hosts.SettledAsync(3, nodes: 3);
         await _hosts.AdminAsync(Primary, "site", "switchover", "--force");
         await _hosts.SettledAsync(Primary, nodes: 1);
