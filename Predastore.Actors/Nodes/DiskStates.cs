@@ -8,6 +8,7 @@ public static class DiskStates
     public const string Low = "low";
     public const string Full = "full";
     public const string Fenced = "fenced";
+    public const string Failed = "failed";
     public const string Healing = "healing";
     public const string Draining = "draining";
     public const string Removed = "removed";

@@ -17,6 +17,7 @@ public sealed class NodeReports
     private readonly NodeAddresses _addresses;
     private readonly Func<NodeReport> _own;
     private readonly ConcurrentQueue<Func<IEnumerable<Problem>>> _problems = [];
+    private readonly ConcurrentDictionary<uint, NodeReport> _last = [];
 
     internal NodeReports(NodePeers peers, ObjectLayer objects, NodeAddresses addresses, Func<NodeReport> own)
     {
@@ -29,6 +30,12 @@ public sealed class NodeReports
     /// <summary>The cluster as this node last read it, also while the metadata group does not answer; null before it was read once.</summary>
     public ClusterView? LastSeen => _objects.Cluster.Current;
 
+    /// <summary>The newest report that this node has seen of each, also of those that are down now. Takes no lock.</summary>
+    public IEnumerable<NodeReport> Last => _last.Select(report => report.Value);
+
+    /// <summary>Drops <see cref="Last"/>, because disks have other directories now.</summary>
+    public void ForgetLast() => _last.Clear();
+
     /// <summary>The cluster's rows.</summary>
     public Task<QueryResult> ClusterRowsAsync(CancellationToken cancel)
         => _objects.Metadata.QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, NodePeers.Timeout, cancel);
@@ -39,7 +46,7 @@ public sealed class NodeReports
         NodeReport report = _own();
         report.Problems.AddRange(_problems.SelectMany(source => source()).Select(Of));
         report.Warnings.AddRange(report.Problems.Where(one => one.Severity != Severity.Notice).Select(one => one.Message));
-        return report;
+        return _last[_peers.Self] = report;
     }
 
     /// <summary>Answers <see cref="AskMemberAsync"/>. The handler learns which node asks.</summary>
@@ -61,8 +68,12 @@ public sealed class NodeReports
     public void AddProblems(Func<IEnumerable<Problem>> source) => _problems.Enqueue(source);
 
     /// <summary>What another node says of itself; null if it does not answer within two seconds.</summary>
-    public Task<NodeReport?> OfAsync(uint node, CancellationToken cancel)
-        => node == _peers.Self ? Task.FromResult<NodeReport?>(Own()) : _peers.ReportOfAsync(node, cancel);
+    public async Task<NodeReport?> OfAsync(uint node, CancellationToken cancel)
+    {
+        if (node == _peers.Self)
+            return Own();
+        return await _peers.ReportOfAsync(node, cancel).ConfigureAwait(false) is { } report ? _last[node] = report : null;
+    }
 
     /// <summary>What all nodes say of themselves; those that do not answer within two seconds are missing.</summary>
     public async Task<IReadOnlyDictionary<uint, NodeReport>> AllAsync(CancellationToken cancel)

@@ -17,6 +17,8 @@ internal sealed partial class NodeTopology
     /// <summary>True once the others have said that they can do without this node.</summary>
     internal bool IsSpared { get; set; }
 
+    internal PeerAbsences Absences { get; } = new();
+
     public bool IsLeaving(uint node) => node == _settings.Node
         ? _leaving
         : _leavingNodes.TryGetValue(node, out int uid) && _view.Nodes.TryGetValue(node, out NodeView? view) && view.Uid == uid;
@@ -32,6 +34,9 @@ internal sealed partial class NodeTopology
     /// <summary>An actor system of a node stops. The next one of that node does not.</summary>
     internal void Leaves(Wire.Incarnation who)
     {
-        if (_settings.Nodes.ContainsKey(who.Node)) _leavingNodes[who.Node] = who.Uid;
+        if (!_settings.Nodes.ContainsKey(who.Node))
+            return;
+        _leavingNodes[who.Node] = who.Uid;
+        Absences.Stops(who.Node);
     }
 }

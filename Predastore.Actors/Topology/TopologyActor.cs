@@ -338,12 +338,10 @@ internal sealed partial class TopologyActor : UntypedActor, IWithTimers
         // A node that stops loses sight of all others, although they stay.
         if (seen == before || (seen == Seen.Gone && _topology.IsSelfLeaving))
             return;
-        if (seen == Seen.Up)
+        if ((seen == Seen.Up ? _topology.Absences.Came(node) : _topology.Absences.Went(node, seen != Seen.Gone)) is { } warning)
+            _log.Warning("{0}", warning);
+        else if (seen == Seen.Up)
             _log.Info("Node {0} is up", node);
-        else if (seen == Seen.Unreachable)
-            _log.Warning("Node {0} does not respond", node);
-        else
-            _log.Warning("Node {0} has left the cluster", node);
     }
 
     private NodeView Look(uint node)

@@ -33,8 +33,9 @@ internal static class RedundancyLines
         }
     }
 
-    public static IEnumerable<string> Progress(MaintenanceStatus maintenance)
+    public static IEnumerable<string> Progress(ClusterStatus status)
     {
+        MaintenanceStatus maintenance = status.Maintenance;
         foreach (WorkStatus work in maintenance.Work)
         {
             (string name, string unit) = work.Kind switch
@@ -56,7 +57,7 @@ internal static class RedundancyLines
             string progress = disk.Percent is int percent
                 ? $"{percent} % done"
                 : $"{Plural.Count(disk.DataRows, "object")} to move";
-            yield return $"disk {disk.Storage} is {disk.Work}: {progress}";
+            yield return $"disk {status.NameOfDisk(disk.Storage)} is {disk.Work}: {progress}";
         }
     }
 }

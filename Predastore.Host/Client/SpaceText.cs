@@ -20,13 +20,14 @@ internal static class SpaceText
             yield return "  (incomplete: some disks or nodes are offline, slow or not upgraded)";
     }
 
-    public static void WriteDetails(IAnsiConsole console, SpaceStatus space)
+    public static void WriteDetails(IAnsiConsole console, SpaceStatus space, ClusterStatus status)
     {
         Table table = Tables.New("File system of", "Objects", "History", "Garbage", "Metadata", "Other", "Reserve", "Free");
         table.Columns[0].NoWrap = false;
         foreach ((IReadOnlyList<uint> disks, IReadOnlyList<uint> replicas, SpaceBytes use) in space.FileSystems)
         {
-            IEnumerable<string> users = disks.Select(id => $"disk {id}").Concat(replicas.Select(node => $"replica {node}"));
+            IEnumerable<string> users = disks.Select(status.NameOfDisk)
+                .Concat(replicas.Select(node => $"replica of {status.NameOfNode(node)}"));
             Tables.Row(table, string.Join(", ", users.DefaultIfEmpty("indexes")), Bytes(use.Objects), Bytes(use.History),
                 Bytes(use.Garbage), Bytes(use.Metadata), Bytes(use.Other), Bytes(use.Reserve), Bytes(use.Free));
         }

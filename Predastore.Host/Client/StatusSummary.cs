@@ -79,7 +79,7 @@ internal static class StatusSummary
 
     private static IEnumerable<string> BackgroundWork(ClusterStatus status)
     {
-        foreach (string line in RedundancyLines.Progress(status.Maintenance))
+        foreach (string line in RedundancyLines.Progress(status))
             yield return line;
         if (status.Conversion is { State: ConversionStatus.Running } conversion)
             yield return $"conversion {CompressionLines.Of(conversion)}";
@@ -99,9 +99,8 @@ internal static class StatusSummary
         foreach (NodeStatus node in status.Nodes)
         {
             StorageStatus[] disks = Present(status.Storages.Where(disk => disk.Node == node.Node));
-            string host = node.Host.LastIndexOf(':') is > 0 and int port ? node.Host[..port] : node.Host;
             string healthy = disks.Length == 0 ? "-" : $"{disks.Count(disk => disk.State == DiskStates.Ok)} of {disks.Length}";
-            Tables.Row(table, $"{node.Node}", host, StatusTable.StateOf(node), node.Replica?.Role ?? "-", healthy, Free(disks));
+            Tables.Row(table, $"{node.Node}", node.Name, StatusTable.StateOf(node), node.Replica?.Role ?? "-", healthy, Free(disks));
         }
 
         return table;

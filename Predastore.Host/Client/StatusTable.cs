@@ -25,35 +25,43 @@ internal static class StatusTable
         if (status.Nodes.Any(node => node.LevelMax is not null))
             console.Write(Programs(status));
         console.Write(Storages(status));
+        if (status.Storages.Any(disk => (disk.Device ?? disk.Serial) is not null))
+            console.Write(Drives(status));
         if (status.Space is { } space)
-            SpaceText.WriteDetails(console, space);
+            SpaceText.WriteDetails(console, space, status);
         if (status.Maintenance.Nodes.Count > 0)
             console.Write(Maintenance(status));
         if (status.Nodes.Any(node => node.Jobs is not null))
             console.Write(Jobs(status));
     }
 
-    public static string StateOf(NodeStatus node)
-        => (node.Stopping ? "stopping" : node.State) + (node.MaintenanceUntil is null ? "" : ", maintenance");
+    public static string StateOf(NodeStatus node) => StateOf(node.State, node.Stopping, node.MaintenanceUntil);
+
+    public static string StateOf(string state, bool isStopping, DateTimeOffset? maintenanceUntil)
+        => (isStopping ? "stopping" : state) + (maintenanceUntil is null ? "" : ", maintenance");
+
+    public static string Drive(string? device, string? serial) => $"{device} {serial}".Trim();
 
     private static Table Nodes(ClusterStatus status)
     {
-        Table table = Tables.New("Node", "Host", "State", "Roles", "Replica", "Term", "Commit", "Applied", "Transport");
+        Table table = Tables.New("Node", "Name", "Address", "State", "Roles", "Replica", "Term", "Commit", "Applied", "Transport");
         foreach (NodeStatus node in status.Nodes)
         {
             PeerTransportStatus? transport = status.Transports.FirstOrDefault(peer => peer.Peer == node.Node);
             string via = node.Node == status.AnsweredBy ? "-" : transport is null ? "" : transport.Kind + (transport.Why is null ? "" : $" ({transport.Why})");
-            Tables.Row(table, Number(node.Node), node.Host, StateOf(node), string.Join(' ', node.Roles), node.Replica?.Role ?? "-",
-                Number(node.Replica?.Term), Number(node.Replica?.CommitIndex), Number(node.Replica?.AppliedIndex), via);
+            Tables.Row(table, Number(node.Node), node.Name, node.Host, StateOf(node), string.Join(' ', node.Roles),
+                node.Replica?.Role ?? "-", Number(node.Replica?.Term),
+                Number(node.Replica?.CommitIndex), Number(node.Replica?.AppliedIndex), via);
         }
         return table;
     }
 
     private static Table Programs(ClusterStatus status)
     {
-        Table table = Tables.New("Node", "Version", "Feature levels", "Clock", "Certificate expires");
+        Table table = Tables.New("Node", "Name", "Version", "Feature levels", "Clock", "Certificate expires");
         foreach (NodeStatus node in status.Nodes)
-            Tables.Row(table, Number(node.Node), node.Version ?? "?", Levels(node), node.Node == status.AnsweredBy ? "-" : Clock(node.ClockAheadMs),
+            Tables.Row(table, Number(node.Node), node.Name, node.Version ?? "?", Levels(node),
+                node.Node == status.AnsweredBy ? "-" : Clock(node.ClockAheadMs),
                 node.CertificateEnds?.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture) ?? "?");
         return table;
     }
@@ -72,20 +80,33 @@ internal static class StatusTable
     private static string ClusterId(ClusterStatus status) =>
         status.ClusterId ?? (status.Raft.VotersReachable > 0 ? "(not created yet)" : "(not known)");
 
-    private static Table Storages(ClusterStatus status)
-    {
-        Table table = Tables.New("Disk", "Node", "State", "Total", "Free", "Live", "Shards", "Weight", "Zone", "Scrub");
-        foreach (StorageStatus storage in status.Storages)
-            Tables.Row(table, Number(storage.Id), Number(storage.Node), storage.State, Bytes(storage.BytesTotal), Free(storage.BytesFree, storage.BytesTotal),
-                Bytes(storage.BytesLive), Number(storage.Shards), Number(storage.Weight), storage.Zone, Scrub(storage.Scrub));
-        return table;
-    }
+    private static Table Storages(ClusterStatus status) => Tables.Of(
+        status.Storages,
+        new("Disk", disk => Number(disk.Id)),
+        new("Name", disk => disk.Name) { Wraps = true },
+        new("State", disk => disk.State),
+        new("Total", disk => Bytes(disk.BytesTotal)),
+        new("Free", disk => Free(disk.BytesFree, disk.BytesTotal)),
+        new("Live", disk => Bytes(disk.BytesLive)),
+        new("Shards", disk => Number(disk.Shards)),
+        new("Weight", disk => Number(disk.Weight)),
+        new("Zone", disk => disk.Zone),
+        new("Scrub", disk => Scrub(disk.Scrub)));
+
+    // A table of its own, because that of the disks is wide enough.
+    private static Table Drives(ClusterStatus status) => Tables.Of(
+        status.Storages,
+        new("Disk", disk => Number(disk.Id)),
+        new("Name", disk => disk.Name) { Wraps = true },
+        new("Device", disk => disk.Device ?? ""),
+        new("Serial number", disk => disk.Serial ?? "") { Wraps = true });
 
     private static Table Maintenance(ClusterStatus status)
     {
-        Table table = Tables.New("Node", "Healed", "Rebalanced", "Re-encoded", "Orphans", "Garbage", "Failed", "Rate", "Rate limit");
+        Table table = Tables.New("Node", "Name", "Healed", "Rebalanced", "Re-encoded", "Orphans", "Garbage", "Failed", "Rate", "Rate limit");
         foreach (NodeMaintenance of in status.Maintenance.Nodes)
-            Tables.Row(table, Number(of.Node), $"{Number(of.HealedShards)} ({Bytes(of.HealedBytes)})", $"{Number(of.MovedShards)} ({Bytes(of.MovedBytes)})",
+            Tables.Row(table, Number(of.Node), status.NameOfNode(of.Node),
+                $"{Number(of.HealedShards)} ({Bytes(of.HealedBytes)})", $"{Number(of.MovedShards)} ({Bytes(of.MovedBytes)})",
                 Number(of.Rewritten), Number(of.Orphans), Number(of.Collected), Number(of.Failures), Bytes(of.Rate) + "/s",
                 (of.RateMax is long bound ? Bytes(bound) + "/s" : "none") + (of.Yields ? ", lowered for clients" : ""));
         return table;
@@ -95,12 +116,14 @@ internal static class StatusTable
     private static Table Jobs(ClusterStatus status)
     {
         Table table = Tables.New("Job", "Nodes", "State", "Progress").AddColumn("Last error");
+        table.Columns[1].NoWrap = false;
         var rows = from node in status.Nodes
                    from job in node.Jobs ?? []
                    where job.State != JobState.Standby || job.LastFault is not null
-                   group node.Node by (job.Name, job.State, job.Progress, Fault: LastFault(job));
+                   group node.Name by (job.Name, job.State, job.Progress, Fault: LastFault(job));
         foreach (var row in rows.OrderBy(row => row.Key.Name, StringComparer.Ordinal))
-            Tables.Row(table, row.Key.Name, string.Join(' ', row), row.Key.State, row.Key.Progress ?? "", row.Key.Fault);
+            Tables.Row(table, row.Key.Name, row.Count() == status.Nodes.Count && row.Count() > 1 ? "all" : string.Join(' ', row),
+                row.Key.State, row.Key.Progress ?? "", row.Key.Fault);
         return table;
     }
 

@@ -12,7 +12,7 @@ internal static class CheckCommand
     {
         Option<string> config = new("--config", "-c") { Description = "The cluster file.", HelpName = "FILE", Required = true };
         Option<bool> list = new("--list-nodes") { Description = "Print only the number and host of each node, one per line." };
-        Option<uint?> node = new("--node") { Description = "Check the files of this node only.", HelpName = "N" };
+        NodeOption node = new("Check the files of this node only, by name or number.");
         var command = new Command(
             "check", "Validate a cluster file without starting a node. It also checks the certificates and master keys that the file or the options name, and prints the digest of the file, which must be equal on all nodes.")
         { config, list, node };
@@ -30,7 +30,7 @@ internal static class CheckCommand
 
             // The variable names the key of a node, and this machine may run none.
             SettingValues flags = files.Read(result, result.GetValue(node) is null ? _ => null : context.Environment);
-            IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, result.GetValue(node), flags, context.Time)];
+            IReadOnlyList<string> checkedFiles = [.. NodeFilesCheck.Run(file, node.NumberIn(file, result), flags, context.Time)];
             context.Out.WriteLine(
                 $"{file.Source}: {Plural.Count(file.Nodes.Count, "node")}, {Plural.Count(file.Dbs.Count, "metadata replica")}, "
                 + $"{Plural.Count(file.Storages.Count, "disk")}, "

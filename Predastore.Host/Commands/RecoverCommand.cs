@@ -17,7 +17,7 @@ internal sealed class RecoverCommand(CommandContext context)
             Description = "A backup (a directory, or s3://BUCKET/PREFIX), or a metadata directory from another host "
                 + "(repeat the flag for several). It is only read.",
         },
-        Node = { Description = "The number of the node: with --config, or for a backup of a cluster and empty directories." },
+        Node = { Description = "The name or number of the node: with --config, or for a backup of a cluster and empty directories." },
     };
 
     private readonly Argument<string[]> _directories = new("DIR")
@@ -71,7 +71,7 @@ internal sealed class RecoverCommand(CommandContext context)
             throw Usage($"'s3d recover' has no flag {flag} (--help lists the flags)");
         RestoreRequest request = _flags.Read(result, context);
         bool hasFile = request.ClusterFilePath is not null;
-        if (hasFile == (words.Length > 0 || metadata is not null) || (hasFile && request.Node == 0))
+        if (hasFile == (words.Length > 0 || metadata is not null) || (hasFile && request.Node is null))
             throw Usage("give either the directories of 's3d server', or --config FILE and --node N");
         if (!hasFile && request.Paths.Rows.Any(row => row != NodeSetting.MasterKeyFiles))
             throw Usage("--base-path and the TLS files need --config");

@@ -37,7 +37,7 @@ internal sealed class RestoreFlags
         HelpName = "FILE",
     };
 
-    public Option<uint> Node { get; } = new("--node") { Description = "The number of the node.", HelpName = "N" };
+    public NodeOption Node { get; } = new("The node, by name or number.");
 
     public Option<string?> Out { get; } = new("--out") { Description = "The metadata directory to create.", HelpName = "DIR" };
 
@@ -70,7 +70,7 @@ internal sealed class RestoreFlags
             ClusterFilePath = result.GetValue(Config),
             MetadataDirectory = result.GetValue(Out) is { Length: > 0 } path
                 ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) : null,
-            Node = result.GetValue(Node),
+            Node = Node.Read(result) is { Number: not 0 } node ? node : null,
             AcceptsLoss = result.GetValue(Accept),
             ReplacesMetadata = result.GetValue(Replace),
             SkipsVerification = result.GetValue(SkipVerify),

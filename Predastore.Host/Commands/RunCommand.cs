@@ -47,6 +47,7 @@ internal static class RunCommand
         StartPlan Plan(StartAttempt attempt)
         {
             running = FileStart.Load(config, running, given.Of(FileSetting.Node), attempt);
+            given = FileStart.WithNumbers(running, given);
             Membership[] nodes = FileStart.Plan(running, attempt.Adjust(given), attempt, context);
             return new StartPlan(nodes, (output, rewind) =>
             {

@@ -45,8 +45,6 @@ internal sealed class SettingFlags(params IEnumerable<SettingRow> settings)
             FlagKind.Texts => new Option<string[]>(name, aliases),
             FlagKind.Switch => new Option<bool>(name, aliases),
             FlagKind.Number => new Option<int?>(name, aliases),
-            FlagKind.Id => new Option<uint?>(name, aliases),
-            FlagKind.Ids => new Option<uint[]>(name, aliases),
             FlagKind.Seconds => new Option<int?>(name, aliases) { CustomParser = result => DurationOption.Seconds<int>(result) },
             FlagKind.Duration => DurationOption.Create(name, ""),
             FlagKind.LogLevel => new Option<LogLevel?>(name, aliases),

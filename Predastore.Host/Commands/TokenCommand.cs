@@ -28,7 +28,7 @@ internal static class TokenCommand
                 + "joins, and trust the certificates of joined hosts.",
             HelpName = "FILE",
         };
-        Option<uint?> node = new("--node") { Description = "With --config: the number of that node.", HelpName = "N" };
+        NodeOption node = new("With --config: the name or number of that node.");
         var paths = new SettingFlags(FileSetting.Paths);
         var command = new Command(
             "token", "Print a single-use token with which a host joins the cluster. Run it on a member host.")
@@ -44,8 +44,8 @@ internal static class TokenCommand
                 {
                     ([_, ..] named, null, null) when !flags.Has(FileSetting.BasePath)
                         => Open(named, flags.Of(NodeSetting.MasterKeyFiles), context),
-                    ([], { } file, { } number) => await JoinRequest.SendAsync(
-                        FileSetting.FolderOf(ClusterFile.Load(file), flags, number), FileSetting.RequireKeyFiles(flags),
+                    ([], { } path, not null) when ClusterFile.Load(path) is var file => await JoinRequest.SendAsync(
+                        FileSetting.FolderOf(file, flags, node.NumberIn(file, result)!.Value), FileSetting.RequireKeyFiles(flags),
                         context.Time, cancel),
                     _ => throw new StartupException("specify either a data directory, or --config and --node", ExitCode.Usage),
                 };

@@ -19,7 +19,7 @@ internal static class WaitCommand
             + "and prints what it waits for to standard error.");
         Option<double> timeout = new("--timeout") { Description = "How many seconds to wait.", HelpName = "SECONDS", DefaultValueFactory = _ => DefaultTimeoutSeconds };
         timeout.CustomParser = DurationOption.Seconds<double>;
-        Option<uint?> only = new("--node") { Description = "With a cluster file: wait for this node only.", HelpName = "N" };
+        NodeOption only = new("With a cluster file: wait for this node only, by name or number.");
         Option<string?> guide = new("--guide") { Description = "When all nodes are ready, print the endpoint, the credentials and commands to try. DIR is the cluster's data directory.", HelpName = "DIR" };
         command.Options.Add(timeout);
         command.Options.Add(only);
@@ -32,8 +32,8 @@ internal static class WaitCommand
                 throw new StartupException("--timeout must be between 0 and 86400 seconds", ExitCode.Usage);
             string? path = target.HasEndpoint(result) ? null : target.ConfigOf(result, context);
             ClusterFile? file = path is null ? null : ClusterFile.Load(path);
-            (uint? node, string? folder) = (result.GetValue(only), result.GetValue(guide));
-            if (file is null && (node is not null || folder is not null))
+            (uint? node, string? folder) = (file is null ? null : only.NumberIn(file, result), result.GetValue(guide));
+            if (file is null && (result.GetValue(only) ?? folder) is not null)
                 throw new StartupException("--node and --guide need --config FILE, without --endpoint", ExitCode.Usage);
             if (node is not null && !file!.Nodes.Contains(node.Value))
                 throw new StartupException($"{path} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);

@@ -82,7 +82,7 @@ internal record ClusterMap
     public void RequireNewDisks(IEnumerable<uint> nodes, SettingValues settings)
     {
         uint[] disks = [.. nodes.SelectMany(StoragesOf).Select(entry => entry.Id)];
-        if (settings.Of(NodeSetting.NewDisks).Except(disks).FirstOrDefault() is not 0 and var unknown)
+        if (settings.Of(NodeSetting.NewDisks).Except(disks).ToArray() is [var unknown, ..])
         {
             throw new StartupException(
                 $"--new-disk {unknown} is not a disk of this node; its disks are {string.Join(", ", disks)}");

@@ -30,10 +30,11 @@ internal static class FileSetting
         Help = "The cluster file (TOML). Without it, s3d runs a built-in demo cluster of three nodes in this process.",
     };
 
-    public static readonly SettingRow<uint?> Node = new(Flags, new("number", given => Id(given.Text)) { Flag = FlagKind.Id })
+    public static readonly SettingRow<uint?> Node = new(Flags, new("name or number", given => Id(given.Text)))
     {
-        Flag = "--node N",
-        Help = "The node to run. Without it, this process runs all nodes of the file, which must have loopback addresses.",
+        Flag = "--node NODE",
+        Help = "The node to run, by name or number. Without it, this process runs all nodes of the file, which must have "
+            + "loopback addresses.",
     };
 
     public static readonly SettingRow<string?> BasePath = new(Flags, Optional(Text))

@@ -287,12 +287,12 @@ internal static class NodeSetting
 
     public static readonly SettingRow<uint[]> NewDisks = new(Local, Ids)
     {
-        Flag = "--new-disk ID",
+        Flag = "--new-disk DISK",
         Default = [],
         IsForOneStart = true,
         Help = "Accept an empty directory as the replacement of this lost disk, even if nothing is mounted there. The cluster "
             + "heals it from the other disks. Only needed if the directory looks like a bare mount point, or if more disks are "
-            + "new than parity can rebuild. Repeat it for several disks.",
+            + "new than parity can rebuild. Give its ID, its name or its directory, and repeat the flag for several disks.",
     };
 
     public static readonly SettingRow<bool> AcceptsOlderMetadata = new(Local, Switch)

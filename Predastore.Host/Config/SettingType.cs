@@ -22,8 +22,6 @@ internal enum FlagKind
     Texts,
     Switch,
     Number,
-    Id,
-    Ids,
     Seconds,
     Duration,
     LogLevel,

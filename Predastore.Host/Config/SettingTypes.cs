@@ -71,10 +71,10 @@ internal static class SettingTypes
     public static readonly SettingType<LogLevel> Severity =
         new("level", given => Enum.Parse<LogLevel>(given.Text)) { Flag = FlagKind.LogLevel };
 
-    public static readonly SettingType<uint[]> Ids
-        = List.Then((words, _) => Array.ConvertAll(words, Id)) with { Flag = FlagKind.Ids };
+    public static readonly SettingType<uint[]> Ids = List.Then((words, _) => Array.ConvertAll(words, Id));
 
-    public static uint Id(string text) => uint.Parse(text, CultureInfo.InvariantCulture);
+    /// <summary>The number of a node or a disk. A name is 0 until the input has looked it up.</summary>
+    public static uint Id(string text) => new NumberOrName("", text).Number ?? 0;
 
     public static SettingType<int> Number(int min, int max, string problem = "is out of range", string unit = "")
         => new(FormattableString.Invariant($"{min} to {max:N0}"), given => given is GivenInFile key ? key.Number(min, max)

@@ -4,6 +4,8 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
+using Predastore.Http.Admin;
 using Predastore.Shards.Metrics;
 using Predastore.Shards.Transport;
 
@@ -32,6 +34,9 @@ internal sealed record NodeContext(
 
     public CurrentCluster Cluster { get; } = new(Plan, Membership, Node);
 
+    /// <summary>The names of the nodes and disks now.</summary>
+    public ClusterNames Names => ClusterNames.Of(Cluster, Node);
+
     /// <summary>True while the metadata can be used, and the cluster has formed.</summary>
     public bool HasJoined => Node.IsReady && Membership.IsFormed;
 
@@ -42,6 +47,10 @@ internal sealed record NodeContext(
 
     /// <summary>The account that admin actions and imports use by default.</summary>
     public string RootAccount => Plan.Self.Accounts[0].AccountId;
+
+    /// <summary>The same actions, whose messages also name the nodes and disks that they give by number.</summary>
+    public IEnumerable<AdminAction> WithNames(IEnumerable<AdminAction> actions)
+        => actions.Select(action => action.WithMessages(message => NameLegend.AddTo(message, () => Names)));
 
     /// <summary>The address of S3 for those who have sent no host name that the node could take.</summary>
     public Uri PublicUrl()

@@ -12,6 +12,9 @@ internal sealed class NodeLogFormatterOptions : ConsoleFormatterOptions
 {
     /// <summary>Shown where several nodes share one output.</summary>
     public uint? Node { get; set; }
+
+    /// <summary>Adds the names of the nodes and disks that a text gives by number.</summary>
+    public Func<string, string> AddNames { get; set; } = text => text;
 }
 
 /// <summary>
@@ -30,7 +33,7 @@ internal sealed class NodeLogFormatter(IOptionsMonitor<NodeLogFormatterOptions> 
     {
         string time = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
         string node = options.CurrentValue.Node is uint number ? $"node-{number} " : "";
-        string text = logEntry.Formatter(logEntry.State, logEntry.Exception);
+        string text = options.CurrentValue.AddNames(logEntry.Formatter(logEntry.State, logEntry.Exception));
         if (logEntry.Exception is { } error)
             text = $"{text}: {error}";
         text = SafeText.Line(text.ReplaceLineEndings(" "));

@@ -68,9 +68,10 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     {
         RuntimeTuning.FitThreads(plan.Disks.Count);
         MemoryWatch.Start();
-        (ILoggerFactory loggers, ClusterTrust? trust, var meters) = (NodeLogging.Create(plan), TrustOf(plan, membership), new NodeMeters());
         ClusterNode? node = null;
         RunningNode? running = null;
+        ILoggerFactory loggers = NodeLogging.Create(plan, () => running?._context.Names ?? new(plan.Cluster, plan.Self.Facts, []));
+        (ClusterTrust? trust, var meters) = (TrustOf(plan, membership), new NodeMeters());
         try
         {
             // 1. The actor side opens the disks, the replica and the ports for other nodes.

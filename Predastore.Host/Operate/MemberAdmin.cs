@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Reconciliation;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Migration.Volume;
@@ -23,6 +24,7 @@ internal sealed class MemberAdmin(CurrentCluster current, ClusterNode node)
 
     public IEnumerable<AdminAction> Actions() =>
     [
+        NodeActions.List.By(async cancel => NodeListing.Of(await new NodeStatusSource(current, node).GetAsync(cancel))),
         NodeActions.Add.By(AddAsync),
         NodeActions.Remove.By(RemoveAsync),
     ];
@@ -158,7 +160,7 @@ internal sealed class MemberAdmin(CurrentCluster current, ClusterNode node)
         // A node that was removed is no error, because the command repeats its request until the node is gone.
         if (state.Wanted.Find(number) is null && !state.Observed.IsInGroup(number)
             && NeverExisted(number, current.Membership.Defined?.HighestNode, await node.Maintenance.Storages.RowsAsync(cancel)))
-            throw new AdminException(AdminFault.NotFound, $"The cluster has no node {number}: 's3d status' lists the nodes.");
+            throw new AdminException(AdminFault.NotFound, $"The cluster has no node {number}: 's3d admin node list' shows the nodes.");
         WantedCluster wanted = Listing(state, number);
         if (wanted.Find(number) is { IsLeaving: false }
             && Reconciler.WhyNotRemove(wanted, state.Observed, number, target.AcceptFewer) is { } refusal)

@@ -3,6 +3,7 @@ using Predastore.Actors.Nodes;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Replicas;
 
@@ -43,13 +44,14 @@ internal sealed partial class ReplicaAdmin(CurrentCluster current, ClusterNode n
                 ? members.All.All(member => member.Node != number)
                 : !members.Contains(new ReplicaId(number, own))))
             .Select(number => Outside(number, reports.GetValueOrDefault(number)));
+        var names = ClusterNames.Of(current, node);
         return new ReplicaList
         {
             ClusterId = Convert.ToHexStringLower(best.ClusterId.Span),
             Leader = leader?.Key,
             Term = best.Term,
             Quorum = members.Quorum,
-            Replicas = [.. inGroup, .. outside],
+            Replicas = [.. inGroup.Concat(outside).Select(replica => replica with { Name = names.OfNode(replica.Node) })],
         };
     }
 

@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Storages;
 using StorageEntry = Predastore.Http.Admin.Storages.StorageEntry;
@@ -33,7 +34,7 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
         QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
         uint[] nodes = [.. rows.Storages.Select(storage => storage.Node).Concat(Map.Storages.Select(storage => storage.Node)).Distinct()];
         NodeReport?[] reports = await Task.WhenAll(nodes.Select(number => node.Reports.OfAsync(number, cancel)));
-        return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages).Select(storage => storage.Id)]);
+        return Show(rows, [.. reports.OfType<NodeReport>().SelectMany(report => report.Storages)]);
     }
 
     private async Task<StorageList> AddAsync(StorageIds ids, CancellationToken cancel)
@@ -150,7 +151,7 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
         return ClusterSteps.RingMemberOf(Map, entry);
     }
 
-    private StorageList Show(QueryResult rows, HashSet<uint> answering)
+    private StorageList Show(QueryResult rows, StorageReport[] reports)
     {
         RingRow ring = rows.Rings.FirstOrDefault() ?? throw new AdminException(AdminFault.Unavailable, "The cluster has no ring yet: its nodes are still starting.");
         IEnumerable<uint> ids = ring.Members.Select(member => member.StorageId)
@@ -159,11 +160,11 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
         {
             Epoch = ring.Epoch,
             Shards = (int)(ring.DataShards + ring.ParityShards),
-            Storages = [.. ids.Distinct().Order().Select(id => Show(id, ring, rows, answering))],
+            Storages = [.. ids.Distinct().Order().Select(id => Show(id, ring, rows, Array.Find(reports, disk => disk.Id == id)))],
         };
     }
 
-    private StorageEntry Show(uint id, RingRow ring, QueryResult rows, HashSet<uint> answering)
+    private StorageEntry Show(uint id, RingRow ring, QueryResult rows, StorageReport? report)
     {
         RingMember? member = ring.Members.FirstOrDefault(of => of.StorageId == id);
         StorageRow? row = rows.Storages.FirstOrDefault(of => of.Id == id);
@@ -176,10 +177,27 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
             _ => DiskStates.Normal,
         };
         long named = (long)(rows.StorageUse.FirstOrDefault(use => use.StorageId == id)?.DataRows ?? 0);
+        var names = ClusterNames.Of(current, node);
         return new StorageEntry(
             id, onNode, member is not null, state, named, member?.Weight ?? 0, member?.Zone ?? "", member?.Host ?? "")
         {
-            Reachable = answering.Contains(id),
+            Name = names.OfDisk(id, onNode),
+            Condition = report switch
+            {
+                null => state is DiskStates.Removed or DiskStates.Unregistered ? null : DiskStates.Unreachable,
+                { Failure: not "" } or { FencedSegments: > 0 } => DiskStates.Failed,
+                _ => report.Space == DiskStates.Normal ? DiskStates.Ok : report.Space,
+            },
+            Failure = report switch
+            {
+                { Failure: not "" } => report.Failure,
+                { FencedSegments: > 0 } => "some segments are read-only, because a sync failed: check the drive",
+                _ => null,
+            },
+            Path = names.PathOf(id),
+            Device = report?.Device is { Length: > 0 } device ? device : null,
+            Serial = names.SerialOf(id),
+            Reachable = report is not null,
             HostInFile = member is not null && Map.Nodes.Contains(onNode) && Map.HostOf(onNode) is var now && now != member.Host ? now : null,
         };
     }

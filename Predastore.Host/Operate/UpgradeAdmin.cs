@@ -1,13 +1,15 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Client;
+using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Upgrades;
 
 namespace Predastore.Host.Operate;
 
 /// <summary>Feature levels for the operator, who decides when an upgrade is final.</summary>
-internal sealed class UpgradeAdmin(ClusterNode node)
+internal sealed class UpgradeAdmin(CurrentCluster current, ClusterNode node)
 {
     private const string RepairAdvice = " Now run 's3d admin public-access repair'. "
         + "It finds unintended public access left by migrations, imports and replication in older versions.";
@@ -19,11 +21,16 @@ internal sealed class UpgradeAdmin(ClusterNode node)
 
     public IEnumerable<AdminAction> Actions() =>
     [
-        UpgradeActions.Status.By(StatusAsync),
-        UpgradeActions.Finish.By(FinishAsync),
+        UpgradeActions.Status.By(async cancel => WithNames(await StatusAsync(cancel))),
+        UpgradeActions.Finish.By(async cancel => WithNames(await FinishAsync(cancel))),
     ];
 
     public async Task<UpgradeStatus> StatusAsync(CancellationToken cancel) => Show(await node.Levels.CheckUpgradeAsync(cancel));
+
+    private UpgradeStatus WithNames(UpgradeStatus status) => status with
+    {
+        Nodes = [.. status.Nodes.Select(one => one with { Name = ClusterNames.Of(current, node).OfNode(one.Node) })],
+    };
 
     private async Task<UpgradeStatus> FinishAsync(CancellationToken cancel)
     {

@@ -21,6 +21,8 @@ internal sealed class CurrentCluster(NodePlan plan, IMembership membership, Clus
         DiskPath[] disks = map.DisksOf(plan.Node, plan.Self.Folder);
         if (Facts.HasListedPaths && disks.Except(_now.DisksOf(plan.Node, plan.Self.Folder)).Any())
             node.DiskChanges.Take(disks);
+        if (!map.Storages.Select(disk => (disk.Id, disk.Path)).SequenceEqual(_now.Storages.Select(disk => (disk.Id, disk.Path))))
+            node.Reports.ForgetLast();
         _now = map;
     }
 }

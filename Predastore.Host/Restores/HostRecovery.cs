@@ -104,14 +104,15 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
     private RestoreTarget? OpenKnown()
     {
         if (Request.ClusterFilePath is { } file)
-            return RestoreTargets.OfNode(ClusterFile.Load(file), Request.Node, Request.Paths, replace: true);
+            return Request.OpenNode(file, replace: true);
         HostDirectories found = HostDirectories.Read(Directories, MetadataHome).WithoutForeign(null);
-        if (found is { State: null, Note: null } && (found.IsNew || Request.Node != 0))
+        if (found is { State: null, Note: null } && (found.IsNew || Request.Node is not null))
             return null;
         if (found.State is not { Definition.IsAlone: false } state)
             return OpenSingle();
         IEnumerable<string> hosts = state.Definition.Members.OrderBy(one => one.Node).Select(one => one.Location.Host);
-        if ((Request.Node != 0 && Request.Node != state.Node) || (Hosts.Count > 0 && !Hosts.SequenceEqual(hosts)))
+        uint node = Request.NodeIn(DefinitionMap.Of(state.Definition, "The cluster"));
+        if ((node != 0 && node != state.Node) || (Hosts.Count > 0 && !Hosts.SequenceEqual(hosts)))
             throw Usage($"these directories belong to node {state.Node} of {string.Join(',', hosts)}; remove --node and --hosts");
         return RestoreTargets.OfHost(found, Request.Paths, Context);
     }
@@ -127,11 +128,12 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
         string text = Encoding.UTF8.GetString(await backup.ClusterFileAsync(cancel));
         if (SavedMembers.Read(text, "the cluster file of the backup") is not { Definition.IsAlone: false } saved)
             return OpenSingle();
-        MemberState state = SavedMembers.OnHost(saved, Request.Node, Directories, MetadataHome, Hosts);
+        uint node = Request.NodeIn(DefinitionMap.Of(saved.Definition, "The backup"));
+        MemberState state = SavedMembers.OnHost(saved, node, Directories, MetadataHome, Hosts);
         return RestoreTargets.OfEmptyHost(state, Request.Paths);
     }
 
-    private RestoreTarget OpenSingle() => Request.Node > 1 || Hosts.Count > 0
+    private RestoreTarget OpenSingle() => Request.Node is { Number: not 1 } || Hosts.Count > 0
         ? throw Usage("a single server takes neither --node nor --hosts; for a node of a cluster file, specify --config")
         : RestoreTargets.OfServer(Request.ServerDirectories, Request.Paths, replace: true, MetadataHome);
 

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Status;
 using Predastore.Host.Terminal;
 
 namespace Predastore.Host.Restores;
@@ -21,8 +22,8 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
     /// <summary>The absolute path of <c>--out</c>.</summary>
     public string? MetadataDirectory { get; init; }
 
-    /// <summary>0 if no node was specified.</summary>
-    public uint Node { get; init; }
+    /// <summary>Null if no node was specified.</summary>
+    public NumberOrName? Node { get; init; }
 
     public bool AcceptsLoss { get; init; }
 
@@ -62,6 +63,15 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
 
     public Restorer CreateRestorer() => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification };
 
+    /// <summary>The number of <see cref="Node"/> among the nodes of a map; 0 if no node was specified.</summary>
+    public uint NodeIn(ClusterMap map) => Node?.NodeAmong(ClusterNames.Of(map).Nodes) ?? 0;
+
+    public RestoreTarget OpenNode(string clusterFile, bool replace)
+    {
+        var file = ClusterFile.Load(clusterFile);
+        return RestoreTargets.OfNode(file, NodeIn(file), Paths, replace);
+    }
+
     private static StartupException Usage(string message) => new(message, ExitCode.Usage);
 
     private RestoreTarget OpenDisks() => ServerDirectories.Length > 0 || ClusterFilePath is not null
@@ -72,17 +82,19 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
     {
         if (ServerDirectories.Length > 0)
         {
-            if (Node != 0 || (ClusterFilePath ?? MetadataDirectory ?? Paths.Of(FileSetting.BasePath)) is not null)
+            if (Node is not null || (ClusterFilePath ?? MetadataDirectory ?? Paths.Of(FileSetting.BasePath)) is not null)
                 throw Usage("--server takes no --node, --config, --out or --base-path");
             return RestoreTargets.OfServer(ServerDirectories, Paths, replace);
         }
 
-        if (Node == 0)
+        if (Node is null)
             throw Usage("--node must be the number of a node");
         return (ClusterFilePath, MetadataDirectory) switch
         {
-            ({ } file, null) => RestoreTargets.OfNode(ClusterFile.Load(file), Node, Paths, replace),
-            (null, { } directory) => RestoreTarget.OfDirectory(directory, Node, replace),
+            ({ } file, null) => OpenNode(file, replace),
+            (null, { } directory) => RestoreTarget.OfDirectory(
+                directory, Node.Number ?? throw Usage("with --out, --node must be a number, because nothing lists the names"),
+                replace),
             _ => throw Usage("give either --config FILE to restore a node, or --out DIR to create only a metadata directory"),
         };
     }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Client;
+using Predastore.Actors.Nodes;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
 
@@ -14,6 +15,19 @@ namespace Predastore.Host.Status;
 internal sealed class ClusterNames(ClusterMap map, InputFacts facts, IEnumerable<NodeReport> reports)
 {
     private const string DiskSuffix = $"/{LocalPaths.StoreFolder}/disk";
+
+    /// <summary>All nodes of the map.</summary>
+    public IReadOnlyList<Named> Nodes => field ??= [.. map.Nodes.Select(node => new Named(node, OfNode(node)))];
+
+    /// <summary>The names as a running node knows them, without asking anybody.</summary>
+    public static ClusterNames Of(CurrentCluster cluster, ClusterNode node) => new(cluster.Now, cluster.Facts, node.Reports.Last);
+
+    /// <summary>The names in a cluster file or a definition, for a command that runs without a node.</summary>
+    public static ClusterNames Of(ClusterMap listed) => new(listed, new InputFacts(""), []);
+
+    /// <summary>The disks that the map gives to some nodes.</summary>
+    public IEnumerable<Named> DisksOf(IEnumerable<uint> nodes)
+        => nodes.SelectMany(map.StoragesOf).Select(disk => new Named(disk.Id, OfDisk(disk.Id)));
 
     /// <summary>Its host, with the peer port if the host has several nodes.</summary>
     public string OfNode(uint node)
@@ -42,19 +56,26 @@ internal sealed class ClusterNames(ClusterMap map, InputFacts facts, IEnumerable
         return node is { } known ? $"{OfNode(known)}:{path}" : path;
     }
 
-    /// <summary>Its directory: absolute if its node responds, else as listed. Null if nothing names it.</summary>
+    /// <summary>Its directory: absolute once its node has reported it, else as listed. Null if nothing names it.</summary>
     public string? PathOf(uint id) => FoundPathOf(id) ?? ListedPathOf(id);
 
-    /// <summary>The directory that the operator has given to <c>s3d server</c>, for the folder of the shards in it.</summary>
-    public static string DirectoryOf(string folder)
-        => folder.EndsWith(DiskSuffix, StringComparison.Ordinal) ? folder[..Math.Max(1, folder.Length - DiskSuffix.Length)] : folder;
+    /// <summary>The serial number of its drive, also while its node is down; null if it is unknown.</summary>
+    public string? SerialOf(uint id) => ReportsOf(id).Select(disk => disk.Serial).FirstOrDefault(serial => serial != "");
+
+    // The operator of 's3d server' names a directory, and the shards are in a folder below it.
+    private static string DirectoryOf(string folder) => folder.EndsWith(DiskSuffix, StringComparison.Ordinal)
+        ? folder[..Math.Max(1, folder.Length - DiskSuffix.Length)]
+        : folder;
 
     private StorageEntry? EntryOf(uint id) => map.Storages.FirstOrDefault(entry => entry.Id == id);
 
     private string? ListedPathOf(uint id) => EntryOf(id) is { } entry ? DirectoryOf(entry.Path) : null;
 
-    private string? FoundPathOf(uint id) => reports.SelectMany(report => report.Storages)
-        .Where(disk => disk.Id == id && disk.Folder != "").Select(disk => DirectoryOf(disk.Folder)).FirstOrDefault();
+    private IEnumerable<StorageReport> ReportsOf(uint id)
+        => reports.SelectMany(report => report.Storages).Where(disk => disk.Id == id);
+
+    private string? FoundPathOf(uint id)
+        => ReportsOf(id).Where(disk => disk.Folder != "").Select(disk => DirectoryOf(disk.Folder)).FirstOrDefault();
 
     // A relative path is below a folder that only its own node knows.
     private static bool IsSame(string listed, string found)

@@ -149,7 +149,7 @@ internal static class ClusterStatusOf
             Name = inputs.NamesIn(map).OfDisk(id, node),
             Path = inputs.NamesIn(map).PathOf(id),
             Device = disk?.Device is { Length: > 0 } device ? device : null,
-            Serial = disk?.Serial is { Length: > 0 } serial ? serial : null,
+            Serial = inputs.NamesIn(map).SerialOf(id),
             Scrub = MaintenanceStatusOf.Make(disk?.Scrub),
             Unused = inputs.View is { } view && member is null && view.Use.GetValueOrDefault(id) == 0,
             FileSystem = open?.FileSystem is { Length: > 0 } shared ? shared : null,

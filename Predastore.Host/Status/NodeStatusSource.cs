@@ -33,6 +33,7 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
             Rows = await rows,
             LastSeen = node.Reports.LastSeen,
             Reports = reports,
+            LastReports = [.. node.Reports.Last],
             Surveys = await surveys,
             Topology = node.Topology.View,
             Responding = [.. map.Nodes.Where(node.Topology.Responds)],

@@ -31,6 +31,9 @@ internal sealed record StatusInputs
     /// <summary>What the nodes say of themselves; those that do not answer are missing.</summary>
     public required IReadOnlyDictionary<uint, NodeReport> Reports { get; init; }
 
+    /// <summary>The newest report of each node, however old. It keeps the drives of a host that is down.</summary>
+    public IReadOnlyList<NodeReport> LastReports { get; init; } = [];
+
     /// <summary>What the nodes have measured in their directories.</summary>
     public IReadOnlyDictionary<uint, SpaceReport> Surveys { get; init; } = new Dictionary<uint, SpaceReport>();
 
@@ -74,7 +77,7 @@ internal sealed record StatusInputs
     public Membership Members => Membership.From(BestReplica?.Members);
 
     /// <summary>The names of the nodes and disks.</summary>
-    public ClusterNames NamesIn(ClusterMap map) => new(map, Facts, Reports.Values);
+    public ClusterNames NamesIn(ClusterMap map) => new(map, Facts, Reports.Values.UnionBy(LastReports, report => report.Node));
 
     /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
     public bool Votes(ReplicaId voter) => Reports.TryGetValue(voter.Node, out NodeReport? report)

@@ -3,6 +3,13 @@ using Spectre.Console;
 
 namespace Predastore.Host.Terminal;
 
+/// <summary>A column of <see cref="Tables.Of"/>.</summary>
+internal sealed record TableField<T>(string Title, Func<T, string> Cell)
+{
+    /// <summary>True if a narrow terminal may break its cells into lines.</summary>
+    public bool Wraps { get; init; }
+}
+
 /// <summary>Where tables for people go, and how they look.</summary>
 internal static class Tables
 {
@@ -28,6 +35,18 @@ internal static class Tables
         var table = new Table { Border = TableBorder.Rounded };
         foreach (string column in columns)
             table.AddColumn(new TableColumn(column).NoWrap());
+        return table;
+    }
+
+    /// <summary>A table with a row for each item. It leaves out the columns that are empty in all rows.</summary>
+    public static Table Of<T>(IReadOnlyList<T> items, params TableField<T>[] fields)
+    {
+        TableField<T>[] shown = [.. fields.Where(one => items.Count == 0 || items.Any(item => one.Cell(item) != ""))];
+        Table table = New([.. shown.Select(one => one.Title)]);
+        foreach ((TableColumn column, TableField<T> one) in table.Columns.Zip(shown))
+            column.NoWrap = !one.Wraps;
+        foreach (T item in items)
+            Row(table, [.. shown.Select(one => one.Cell(item))]);
         return table;
     }
 

@@ -1,3 +1,6 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 
 namespace Predastore.Http.Admin;
@@ -30,6 +33,27 @@ public sealed class AdminAction
         byte[]? answer = await _work(body, caller, open, cancel);
         await step();
         return answer;
+    });
+
+    /// <summary>The same action, with a change to its refusals and to the field <c>message</c> of its response.</summary>
+    public AdminAction WithMessages(Func<string, string> change) => new(Contract, async (body, caller, open, cancel) =>
+    {
+        try
+        {
+            byte[]? answer = await _work(body, caller, open, cancel);
+            if (answer is null || JsonNode.Parse(answer) is not JsonObject json || (string?)json["message"] is not { } message)
+                return answer;
+            json["message"] = change(message);
+            return Encoding.UTF8.GetBytes(json.ToString());
+        }
+        catch (AdminException refusal)
+        {
+            throw new AdminException(refusal.Fault, change(refusal.Message), refusal.InnerException);
+        }
+        catch (StorageChangeException refusal)
+        {
+            throw new StorageChangeException(refusal.Refused, change(refusal.Message));
+        }
     });
 
     /// <summary>Carries it out. Every command that a change proposes has a row for the audit in it.</summary>

@@ -3,6 +3,7 @@ namespace Predastore.Http.Admin;
 /// <summary>
 /// A flag of <c>s3d admin</c> that sets one field of a request. The type of that field and the placeholder decide what it
 /// accepts: FILE sends the content of a file, SIZE takes units like GiB, and TIME, WHEN and SECONDS take times or durations.
+/// NODE and DISK take a name or a number, and send the number.
 /// </summary>
 /// <param name="Syntax">Name, aliases and placeholder, like <c>--bucket NAME</c>. <c>NAME...</c> takes a list.</param>
 /// <param name="Description">For the help.</param>

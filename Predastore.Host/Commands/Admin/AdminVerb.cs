@@ -79,7 +79,9 @@ internal sealed record AdminVerb<TRequest, TAnswer>(AdminContract<TRequest, TAns
         {
             var client = new AdminClient(context.Time);
             StatusTarget whom = target.Read(result, context);
-            TRequest request = Read is null ? Adjust(result, declared.Read<TRequest>(result)) : Read(result);
+            TRequest request = Read is null
+                ? Adjust(result, await declared.ReadAsync<TRequest>(result, new NameLookup(whom, context.Time, cancel)))
+                : Read(result);
             await Confirm(result, cancel);
             long started = context.Time.GetTimestamp();
             Task<TAnswer> AskAsync(TRequest one) => client.RunAsync(whom, Action, one, Timeout, cancel);

@@ -27,10 +27,10 @@ internal static class ReplicaCommands
         string leader = list.Leader is { } node ? $"node {node}" : "none";
         int voters = list.Replicas.Count(replica => replica.Member == ReplicaMembers.Voter);
         console.MarkupLineInterpolated($"leader {leader}, term {list.Term}, quorum {list.Quorum} of {voters} voters");
-        Table table = Tables.New("Node", "Replica", "Member", "Role", "Behind", "Applied", "Note");
+        Table table = Tables.New("Node", "Name", "Replica", "Member", "Role", "Behind", "Applied", "Note");
         foreach (Replica replica in list.Replicas)
-            Tables.Row(table, replica.Node.ToString(CultureInfo.InvariantCulture), replica.Incarnation, replica.Member, replica.Role,
-                Number(replica.Behind), Number(replica.Applied), replica.Note);
+            Tables.Row(table, replica.Node.ToString(CultureInfo.InvariantCulture), replica.Name ?? "", replica.Incarnation,
+                replica.Member, replica.Role, Number(replica.Behind), Number(replica.Applied), replica.Note);
         console.Write(table);
     }
 

@@ -3,6 +3,7 @@ using System.Numerics;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Predastore.Host.Client;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -13,22 +14,32 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary>The options for the flags that a contract declares. They fill a JSON object, which the contract parses.</summary>
 internal sealed class RequestOptions(AdminContract action, TimeProvider time, IEnumerable<AdminFlag>? flags = null)
 {
+    private const string Node = "NODE", Disk = "DISK";
+
     private readonly Bound[] _bound = [.. (flags ?? action.Flags).Select(flag => Bind(flag, action.RequestForm, time))];
 
     public IEnumerable<Option> Options => _bound.Select(one => one.Option);
 
     /// <exception cref="StartupException">A value is wrong, or a file cannot be read.</exception>
-    public TRequest Read<TRequest>(ParseResult result)
+    public TRequest Read<TRequest>(ParseResult result) => Parse<TRequest>(ValuesIn(result));
+
+    /// <summary>The same for a contract whose flags may have the name of a node or a disk.</summary>
+    public async Task<TRequest> ReadAsync<TRequest>(ParseResult result, NameLookup names)
     {
-        var request = new JsonObject();
-        foreach (Bound one in _bound.Where(one => result.GetResult(one.Option) is { } given
-            && (!given.Implicit || one.Flag.Default is not null)))
+        Dictionary<Bound, JsonNode?> values = ValuesIn(result);
+        foreach ((Bound one, JsonNode? value) in values.Where(one => one.Key.Option.HelpName is Node or Disk).ToArray())
         {
-            JsonNode parent = one.Path[..^1].Aggregate((JsonNode)request, (node, name) => node[name] ??= new JsonObject());
-            parent[one.Path[^1]] = one.Value(result);
+            List<JsonNode> numbers = [];
+            foreach (JsonNode? word in value is JsonArray list ? [.. list] : new[] { value })
+            {
+                var given = new NumberOrName(one.Option.Name, (string)word!);
+                numbers.Add(await (one.Option.HelpName == Node ? names.NodeAsync(given) : names.DiskAsync(given)));
+            }
+
+            values[one] = value is JsonArray ? new JsonArray([.. numbers]) : numbers[0];
         }
 
-        return (TRequest)action.Validate(Encoding.UTF8.GetBytes(request.ToJsonString()));
+        return Parse<TRequest>(values);
     }
 
     /// <summary>The parser's own lookup by name throws, because <c>site</c> is in the command tree twice.</summary>
@@ -67,6 +78,7 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
             null => As(new Option<bool>(name), on => on),
             "FILE" => As(new Option<string>(name), file
                 => Content(name, file, flag.KeepsSpaces) is var text && text.Trim() != "" ? text : throw Empty(name, file)),
+            Node or Disk when type == typeof(uint) => As(new Option<string>(name), word => word),
             "SIZE" when name.EndsWith("-per-second", StringComparison.Ordinal) => As(SizeOption.OfRate(name), bytes => bytes),
             "SIZE" => As(SizeOption.Create(name, ""), bytes => bytes),
             "SECONDS" => Number(new Option<uint>(name) { CustomParser = DurationOption.Seconds<uint> }),
@@ -77,9 +89,7 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
             _ when type == typeof(uint) => Number(new Option<uint>(name)),
             _ when type == typeof(long) => Number(new Option<long>(name)),
             _ when type == typeof(ulong) => Number(new Option<ulong>(name)),
-            _ when type == typeof(IReadOnlyList<uint>)
-                => As(new Option<uint[]>(name), all => new JsonArray([.. all.Select(one => (JsonNode)one)])),
-            _ when type == typeof(IReadOnlyList<string>)
+            _ when type == typeof(IReadOnlyList<string>) || value is Node or Disk
                 => As(new Option<string[]>(name), all => new JsonArray([.. all.Select(one => (JsonNode)one)])),
             _ => throw new NotSupportedException($"{name} cannot set a field of the type {type}."),
         };
@@ -112,6 +122,22 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
                 : throw new StartupException(
                     $"{name} must be {(takesAge ? "an age such as 90m or 2h, or " : "")}{TimeText.Syntax}, and not '{text}'",
                     ExitCode.Usage);
+    }
+
+    private Dictionary<Bound, JsonNode?> ValuesIn(ParseResult result) => _bound
+        .Where(one => result.GetResult(one.Option) is { } given && (!given.Implicit || one.Flag.Default is not null))
+        .ToDictionary(one => one, one => one.Value(result));
+
+    private TRequest Parse<TRequest>(Dictionary<Bound, JsonNode?> values)
+    {
+        var request = new JsonObject();
+        foreach ((Bound one, JsonNode? value) in values)
+        {
+            JsonNode parent = one.Path[..^1].Aggregate((JsonNode)request, (node, name) => node[name] ??= new JsonObject());
+            parent[one.Path[^1]] = value;
+        }
+
+        return (TRequest)action.Validate(Encoding.UTF8.GetBytes(request.ToJsonString()));
     }
 
     private sealed record Bound(AdminFlag Flag, Option Option, string[] Path, Func<ParseResult, JsonNode?> Value);

@@ -1,8 +1,10 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Client;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Storages;
+using Predastore.Http.Protocol;
 using Predastore.Shards;
 using Spectre.Console;
 
@@ -37,22 +39,39 @@ internal static class StorageCommands
     private static void ShowList(IAnsiConsole console, StorageList list)
     {
         StorageEntry[] ring = [.. list.Storages.Where(storage => storage.InRing)];
-        int away = ring.Count(storage => storage.Reachable == false);
-        console.MarkupLineInterpolated(
-            $"ring epoch {list.Epoch}, {Plural.Count(ring.Length, "disk")}{(away > 0 ? $" ({away} unreachable)" : "")}, {list.Shards} shards per object");
-        Table table = Tables.New("Disk", "Node", "Ring", "State", "Objects", "Weight", "Zone", "Host");
-        foreach (StorageEntry storage in list.Storages)
-            Tables.Row(table, Text(storage.Id), Text(storage.Node), storage.InRing ? "in" : "out",
-                storage.Reachable == false && storage.State is not (DiskStates.Removed or DiskStates.Unregistered)
-                    ? $"{storage.State}, unreachable" : storage.State,
-                storage.DataRows.ToString("N0", CultureInfo.InvariantCulture), Text(storage.Weight), storage.Zone, storage.Host);
-        console.Write(table);
+        string[] away = [.. ring.CountBy(ConditionOf).Where(group => group.Key is DiskStates.Failed or DiskStates.Unreachable)
+            .Select(group => $"{group.Value} {group.Key}")];
+        console.WriteLine($"ring epoch {list.Epoch}, {Plural.Count(ring.Length, "disk")}"
+            + $"{(away is [] ? "" : $" ({string.Join(", ", away)})")}, {list.Shards} shards per object");
+        console.Write(Tables.Of(
+            list.Storages,
+            new("Disk", disk => Text(disk.Id)),
+            new("Name", disk => disk.Name ?? $"{disk.Host} (node {disk.Node})".TrimStart()) { Wraps = true },
+            new("Ring", disk => disk.InRing ? "in" : "out"),
+            new("State", StateOf),
+            new("Objects", disk => disk.DataRows.ToString("N0", CultureInfo.InvariantCulture)),
+            new("Weight", disk => Text(disk.Weight)),
+            new("Zone", disk => disk.Zone),
+            new("Drive", disk => StatusTable.Drive(disk.Device, disk.Serial)) { Wraps = true }));
+        foreach (StorageEntry failed in list.Storages.Where(disk => disk is { Failure: not null, State: not DiskStates.Removed }))
+            console.MarkupLineInterpolated($"[yellow]! {SafeText.Line($"{failed.Name} has failed: {failed.Failure}")}[/]");
         foreach (StorageEntry moved in ring.Where(storage => storage.HostInFile is not null).DistinctBy(storage => storage.Node))
         {
             string fact = $"Node {moved.Node} is on {moved.HostInFile}, but shard placement still assumes {moved.Host}";
             console.MarkupLineInterpolated($"[yellow]! {fact}: see 's3d status'.[/]");
         }
     }
+
+    // An older node says only whether the disk is reachable.
+    private static string ConditionOf(StorageEntry disk) => disk.Condition
+        ?? (disk is { Reachable: false, State: not DiskStates.Unregistered } ? DiskStates.Unreachable : DiskStates.Ok);
+
+    private static string StateOf(StorageEntry disk) => (disk.State, ConditionOf(disk)) switch
+    {
+        (DiskStates.Removed, _) or (_, DiskStates.Ok) => disk.State,
+        (DiskStates.Normal, var condition) => condition,
+        var (state, condition) => $"{state}, {condition}",
+    };
 
     private static string Text(uint number) => number.ToString(CultureInfo.InvariantCulture);
 }

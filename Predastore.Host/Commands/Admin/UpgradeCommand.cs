@@ -17,9 +17,9 @@ internal static class UpgradeCommand
 
     private static void Show(IAnsiConsole console, UpgradeStatus status)
     {
-        Table table = Tables.New("Node", "Version", "Feature levels", "Note");
+        Table table = Tables.New("Node", "Name", "Version", "Feature levels", "Note");
         foreach (UpgradeNodeStatus node in status.Nodes)
-            Tables.Row(table, Text(node.Node), node.Version ?? "?", Range(node), node.Note);
+            Tables.Row(table, Text(node.Node), node.Name ?? "", node.Version ?? "?", Range(node), node.Note);
         console.Write(table);
         console.MarkupLineInterpolated($"{status.Message}");
     }

@@ -1,8 +1,10 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Host.Terminal;
 using Predastore.Shards.Disk;
 
@@ -38,6 +40,15 @@ internal static class FileStart
         => name.StartsWith("MINIO_", StringComparison.Ordinal) && !NodeSetting.Compression.Variables.Contains(name)
             ? null
             : environment(name);
+
+    /// <summary>Replaces the names in the flags with the numbers that the file gives them.</summary>
+    /// <exception cref="StartupException">A name is unknown or ambiguous.</exception>
+    public static SettingValues WithNumbers(ClusterFile file, SettingValues given)
+    {
+        var names = ClusterNames.Of(file);
+        given = NamedSettings.WithNode(given, names);
+        return NamedSettings.WithNewDisks(given, () => names.DisksOf(given.Of(FileSetting.Node) is uint one ? [one] : file.Nodes));
+    }
 
     /// <param name="file">The cluster file.</param>
     /// <param name="given">The flags and variables.</param>

@@ -7,6 +7,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
 using Predastore.Host.Nodes;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Host.Terminal;
 using Predastore.Http.Migration.Volume;
 
@@ -60,6 +61,7 @@ internal sealed class ServerStart(
             found = await FindAsync(settings, attempt.Cancel);
         MemberState? saved = _last is ({ IsProvisional: false } last, _) ? last.State : found.State;
         MemberState state = saved ?? StoreInput.StateOf(found, settings.Region);
+        settings = settings with { Values = NamedSettings.WithNewDisks(settings.Values, () => DisksOf(state)) };
 
         // 2. Decide how to use each directory, and check what can refuse a new store.
         string? deferred = DeferredFlag(found, state, isProvisional: saved is null, settings);
@@ -95,6 +97,8 @@ internal sealed class ServerStart(
         ClusterMap map = input.MapOf(member);
         SettingValues values = host.Resolve(member.Definition, shared)
             .ForNode(member.Node, StorePaths.NodeOf(storage.Home, member.Node));
+        if (settings.Values.SourceOf(NodeSetting.NewDisks) is { } named)
+            values = values.With(NodeSetting.NewDisks, settings.Values.Of(NodeSetting.NewDisks), named.Source);
         DirectorySetup setup = storage.SetupOf(member, deferred);
         LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root);
         self = self with { MinioImport = import, Ldap = settings.Ldap };
@@ -112,6 +116,10 @@ internal sealed class ServerStart(
         _last = (member, setup);
         return [new Membership(member, run, contacts, context.Time)];
     }
+
+    private static IEnumerable<Named> DisksOf(MemberState state) => new ClusterNames(
+        DefinitionMap.Of(state.Definition, "The cluster"),
+        state.Definition.IsAlone ? ServerInput.OfSingleServer : ServerInput.OfMember, []).DisksOf([state.Node]);
 
     // The directories and the address of a host imply some settings.
     private static SettingValues WithFindings(SettingValues values, LocalMember member, HostStorage storage, LocalNode self)

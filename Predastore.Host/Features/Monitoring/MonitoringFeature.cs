@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Nodes;
@@ -22,6 +23,7 @@ internal sealed class MonitoringFeature(NodeContext context) : NodeFeature
     private SlowRequests? _slow;
     private NodeTelemetry? _telemetry;
     private LeaderMetrics? _leader;
+    private Meter? _names;
 
     public static MetricsOptions MetricsOf(NodePlan plan) => new(
         plan.Self.Ports.Metrics?.Address, plan.Of(NodeSetting.MetricsToken),
@@ -60,6 +62,7 @@ internal sealed class MonitoringFeature(NodeContext context) : NodeFeature
                 $"cannot listen for metrics on {page.Address}: {error.Message}; choose another address with {page.PortOption}");
         }
 
+        _names = new NameMetrics(context).MakeMeter();
         if (_node.LeaderRows is { } rows)
             _leader = new LeaderMetrics(context.Meters, rows, _plan.Of(NodeSetting.MetricsBuckets), TimeProvider.System);
     }
@@ -67,6 +70,7 @@ internal sealed class MonitoringFeature(NodeContext context) : NodeFeature
     public override async ValueTask DisposeAsync()
     {
         _leader?.Dispose();
+        _names?.Dispose();
         await (_accessLog?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (_auditLog?.DisposeAsync() ?? ValueTask.CompletedTask);
         _slow?.Dispose();

@@ -5,6 +5,11 @@ namespace Predastore.Http.Admin.Nodes;
 /// <summary>Whole nodes, with their metadata replica and their disks.</summary>
 public static class NodeActions
 {
+    public static readonly AdminContract<NoArguments, NodeList> List = new(
+        "node/list", AdminEffect.Reads, NoArguments.Form, NodeJson.Default.NodeList,
+        "List all nodes with their names, states and disks. This also works without a quorum.")
+    { Needs = ["admin:ServerInfo"], Examples = ["node list"] };
+
     public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
         "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
         "Cancel the removal of a node, of its replica or of its disks, or wait until a new node is part of the cluster.")
@@ -29,7 +34,7 @@ public static class NodeActions
             new("--allow-reduced-redundancy --fewer",
                 "Remove the node even if the metadata quorum then tolerates fewer failures.", "acceptFewer"),
         ],
-        Examples = ["node remove --node 4 --config cluster.toml"],
+        Examples = ["node remove --node host4"],
     };
 
     public static readonly AdminContract<NodeMaintenanceChange, NodeChange> Maintenance = new(
@@ -38,12 +43,38 @@ public static class NodeActions
     {
         Needs = ["admin:ManageNodes"],
         UnderLock = LockRule.Allowed,
-        Examples = ["node maintenance --node 3 --for 4h", "node maintenance --node 3 --end"],
+        Examples = ["node maintenance --node host3 --for 4h", "node maintenance --node 3 --end"],
     };
 
-    internal static AdminContract[] All => [Add, Remove, Maintenance];
+    internal static AdminContract[] All => [List, Add, Remove, Maintenance];
 
-    private static AdminFlag Node => new("--node N", "The node number.") { IsRequired = true };
+    private static AdminFlag Node => new("--node NODE", "The node, by name or number.") { IsRequired = true };
+}
+
+/// <summary>All nodes. Later versions only add fields.</summary>
+/// <param name="Nodes">Sorted by number.</param>
+public sealed record NodeList(IReadOnlyList<NodeEntry> Nodes);
+
+/// <summary>One node.</summary>
+/// <param name="Node">The node number.</param>
+/// <param name="Name">Its name, such as <c>host2</c>.</param>
+/// <param name="Address">Its control-plane address, host:port.</param>
+/// <param name="State"><c>up</c>, <c>unreachable</c> or <c>down</c>.</param>
+/// <param name="Replica">The role of its metadata replica; null if the node has none or is unreachable.</param>
+/// <param name="Disks">The IDs of its disks.</param>
+public sealed record NodeEntry(uint Node, string Name, string Address, string State, string? Replica, IReadOnlyList<uint> Disks)
+{
+    /// <summary>True during a graceful shutdown.</summary>
+    public bool Stopping { get; init; }
+
+    /// <summary>When maintenance mode ends; null if the node is not in maintenance mode.</summary>
+    public DateTimeOffset? MaintenanceUntil { get; init; }
+
+    /// <summary>Its s3d version; null if the node is unreachable.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>When it started; null if the node is unreachable or too old to report it.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
 }
 
 /// <summary>The request of <c>node/maintenance</c>.</summary>
@@ -65,6 +96,7 @@ public sealed record NodeChange(bool Done, string Message);
 
 /// <summary>The JSON form of what the node actions take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(NodeList))]
 [JsonSerializable(typeof(NodeTarget))]
 [JsonSerializable(typeof(NodeChange))]
 [JsonSerializable(typeof(NodeMaintenanceChange))]

@@ -13,7 +13,7 @@ public static class ReplicaActions
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Add = new(
         "replica/add", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
         "Add a node's new replica as a learner. A learner receives all metadata but does not vote.")
-    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica add --node 4"] };
+    { Needs = ["admin:ManageNodes"], UnderLock = LockRule.Allowed, Flags = [Node, Id], Examples = ["replica add --node host4"] };
 
     public static readonly AdminContract<ReplicaTarget, ReplicaChange> Promote = new(
         "replica/promote", AdminEffect.Changes, ReplicaJson.Default.ReplicaTarget, ReplicaJson.Default.ReplicaChange,
@@ -49,7 +49,7 @@ public static class ReplicaActions
 
     internal static AdminContract[] All => [List, Add, Promote, Remove, Replace];
 
-    private static AdminFlag Node => new("--node N", "The node of the replica.") { IsRequired = true };
+    private static AdminFlag Node => new("--node NODE", "The node of the replica, by name or number.") { IsRequired = true };
 
     private static AdminFlag Id
         => new("--replica HEX",
@@ -104,7 +104,11 @@ public sealed record ReplicaList
 /// <param name="Applied">The last log index that it has applied; null if it is unreachable.</param>
 /// <param name="Note">Advice for the operator, or empty.</param>
 public sealed record Replica(
-    uint Node, string Incarnation, string Member, string Role, ulong? Match, ulong? Behind, ulong? Applied, string Note);
+    uint Node, string Incarnation, string Member, string Role, ulong? Match, ulong? Behind, ulong? Applied, string Note)
+{
+    /// <summary>The name of the node, such as <c>host2</c>; null from older versions.</summary>
+    public string? Name { get; init; }
+}
 
 /// <summary>The words of <see cref="Replica.Member"/>.</summary>
 public static class ReplicaMembers

@@ -7,7 +7,7 @@ public static class StorageActions
 {
     public static readonly AdminContract<NoArguments, StorageList> List = new(
         "storage/list", AdminEffect.Reads, NoArguments.Form, StorageJson.Default.StorageList,
-        "List all disks, and whether each is in the ring.")
+        "List all disks with their names, conditions and drives, and whether each is in the ring.")
     { Needs = ["admin:StorageInfo"], Examples = ["disk list"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Add = new(
@@ -19,7 +19,7 @@ public static class StorageActions
     public static readonly AdminContract<StorageIds, StorageList> Drain = new(
         "storage/drain", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
         "Drain disks: take them out of the ring, and move their data to the other disks.")
-    { Needs = ["admin:Decommission"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk drain --id 3"] };
+    { Needs = ["admin:Decommission"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk drain --id 3", "disk drain host2:/mnt/disk2"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Remove = new(
         "storage/remove", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
@@ -34,8 +34,8 @@ public static class StorageActions
         UnderLock = LockRule.Allowed,
         Flags =
         [
-            new("--id ID", "The ID of the old disk, which is then drained.", "old") { IsRequired = true },
-            new("--by ID", "The ID of the new disk.") { IsRequired = true },
+            new("--id DISK", "The old disk, by name or ID. It is then drained.", "old") { IsRequired = true },
+            new("--by DISK", "The new disk, by name or ID.") { IsRequired = true },
         ],
         Examples = ["disk replace --id 3 --by 7"],
     };
@@ -44,7 +44,7 @@ public static class StorageActions
         "storage/renew", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
         "Reinitialize the empty directories of lost disks as new disks, even if nothing is mounted on them. "
             + "The cluster then rebuilds their shards.")
-    { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk renew --id 3"] };
+    { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk renew --id host2:/mnt/disk2"] };
 
     public static readonly AdminContract<StorageIds, ScrubStart> Scrub = new(
         "storage/scrub", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.ScrubStart,
@@ -52,13 +52,14 @@ public static class StorageActions
     {
         Needs = ["admin:Heal"],
         UnderLock = LockRule.Allowed,
-        Flags = [new("--id ID...", "The disk IDs. Default: all disks.", "ids")],
+        Flags = [new("--id DISK...", "The disks, by name or ID. Default: all disks.", "ids")],
         Examples = ["disk scrub --id 3"],
     };
 
     internal static AdminContract[] All => [List, Add, Drain, Remove, Replace, Renew, Scrub];
 
-    private static AdminFlag Ids => new("--id ID...", "The disk IDs, as shown by 'disk list'.", "ids") { IsRequired = true };
+    private static AdminFlag Ids
+        => new("--id DISK...", "The disks, by the name or ID that 'disk list' shows.", "ids") { IsRequired = true };
 }
 
 /// <summary>The IDs of the disks to act on. For a scrub, an empty list means all disks.</summary>
@@ -107,6 +108,27 @@ public sealed record StorageList
 public sealed record StorageEntry(
     uint Id, uint Node, bool InRing, string State, long DataRows, uint Weight, string Zone, string Host)
 {
+    /// <summary>The name of its node and its directory, such as <c>host2:/mnt/disk2</c>; null from older versions.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>
+    /// <c>ok</c>, <c>low</c> (on space), <c>full</c>, <c>failed</c> or <c>unreachable</c>; null for a removed or unregistered disk
+    /// that no node reports, and from older versions.
+    /// </summary>
+    public string? Condition { get; init; }
+
+    /// <summary>Why it has failed, and what to do; null if it has not.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>Its directory; null if no list of disks has it any more.</summary>
+    public string? Path { get; init; }
+
+    /// <summary>Its block device, such as <c>/dev/sdb1</c>; null if the disk is not open, or has none.</summary>
+    public string? Device { get; init; }
+
+    /// <summary>The serial number of its drive, also after the drive has failed; null if unknown.</summary>
+    public string? Serial { get; init; }
+
     /// <summary>False if its node is unreachable; null if the responding node does not report this.</summary>
     public bool? Reachable { get; init; }
 

@@ -43,7 +43,11 @@ public sealed record UpgradeStatus
 /// <param name="LevelMin">The lowest feature level that it supports; null if the node is unreachable.</param>
 /// <param name="LevelMax">The highest feature level that it supports; null if the node is unreachable.</param>
 /// <param name="Note">Why the node blocks the next level, and what to do about it; otherwise empty.</param>
-public sealed record UpgradeNodeStatus(uint Node, string? Version, uint? LevelMin, uint? LevelMax, string Note);
+public sealed record UpgradeNodeStatus(uint Node, string? Version, uint? LevelMin, uint? LevelMax, string Note)
+{
+    /// <summary>The name of the node, such as <c>host2</c>; null from older versions.</summary>
+    public string? Name { get; init; }
+}
 
 /// <summary>The JSON form of what the upgrade actions take and give, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]

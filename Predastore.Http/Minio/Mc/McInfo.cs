@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
@@ -41,27 +40,27 @@ internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status
                 ["totalSets"] = new JsonArray(1),
                 ["totalDrivesPerSet"] = new JsonArray(disks.Length),
             },
-            ["servers"] = new JsonArray([.. cluster.Nodes.Select(node => ServerOf(node, cluster, disks))]),
+            ["servers"] = new JsonArray([.. cluster.Nodes.Select(node => ServerOf(node, cluster, disks, call.NowMs))]),
         };
     }
 
-    private static JsonObject ServerOf(NodeStatus node, ClusterStatus cluster, StorageStatus[] disks)
+    private static JsonObject ServerOf(NodeStatus node, ClusterStatus cluster, StorageStatus[] disks, long nowMs)
     {
-        using var process = Process.GetCurrentProcess();
+        long startedMs = node.StartedAt?.ToUnixTimeMilliseconds() - (node.ClockAheadMs ?? 0) ?? nowMs;
         return new JsonObject
         {
             ["state"] = StateOf(node),
-            ["endpoint"] = $"node-{node.Node}",
-            // The status does not say when the other nodes started.
-            ["uptime"] = node.Node == cluster.AnsweredBy ? (long)(DateTime.Now - process.StartTime).TotalSeconds : 0,
+            ["endpoint"] = node.Name,
+            ["uptime"] = Math.Max(0, nowMs - startedMs) / 1000,
             ["version"] = $"Predastore {node.Version?.Split('+')[0]}",
             ["poolNumber"] = 1,
             ["poolNumbers"] = new JsonArray(1),
             ["network"] = new JsonObject(
-                cluster.Nodes.Select(peer => KeyValuePair.Create<string, JsonNode?>($"node-{peer.Node}", StateOf(peer)))),
+                cluster.Nodes.Select(peer => KeyValuePair.Create<string, JsonNode?>(peer.Name, StateOf(peer)))),
             ["drives"] = new JsonArray([.. disks.Index().Where(one => one.Item.Node == node.Node).Select(one => new JsonObject
             {
-                ["endpoint"] = $"storage-{one.Item.Id}",
+                ["endpoint"] = one.Item.Name,
+                ["path"] = one.Item.Path,
                 ["state"] = IsOnline(one.Item) ? "ok" : "offline",
                 ["healing"] = one.Item.State == DiskStates.Healing,
                 ["totalspace"] = one.Item.BytesTotal ?? 0,

@@ -48,6 +48,7 @@ says 'two/*' mc admin policy info root of-two
 says service mc admin user svcacct list root ann
 says 'no-expiry' mc admin user svcacct info root service
 says '1 drive online' mc admin info root
+says "$(hostname -s):/" mc admin info root --json
 refuses 's3d admin trace' mc admin trace root
 refuses 's3d admin replication status' mc replicate status root/one
 mc admin kms key create root app-key

@@ -37,12 +37,50 @@ public sealed class StorageCommandsSpecs : IDisposable
         Assert.NotEqual(0, await RunAsync(door, "add"));
     }
 
+    [Fact]
+    public async Task List_should_show_names_drives_and_what_has_failed()
+    {
+        await using RealDoor door = await RealDoor.StartAsync(_storages.WithNames().Actions());
+
+        Assert.Equal(0, await RunAsync(door, "list"));
+
+        string shown = _runner.Out.ToString();
+        Assert.Contains("3 disks (1 failed, 1 unreachable)", shown);
+        Assert.Matches(@"1 +│ h1:/mnt/a +│ in +│ normal .*│ /dev/sdb ZL2A", shown);
+        Assert.Matches(@"2 +│ h1:/mnt/\[b\] +│ in +│ failed .*│ ZL2B", shown);
+        Assert.Matches(@"3 +│ h2:/mnt/a +│ in +│ healing, unreachable", shown);
+        Assert.Contains("! h1:/mnt/[b] has failed: it hangs", shown);
+    }
+
+    [Fact]
+    public async Task Names_should_become_ids_and_a_doubtful_one_should_change_nothing()
+    {
+        await using RealDoor door = await RealDoor.StartAsync(_storages.WithNames().Actions());
+
+        Assert.Equal(0, await RunAsync(door, "drain", "--id", "h2:/mnt/a", "7", "/mnt/[b]"));
+        Assert.Equal(0, await RunAsync(door, "replace", "h1:/mnt/a", "--by", "h2:/mnt/a"));
+        Assert.Equal(2, await RunAsync(door, "drain", "--id", "2", "/mnt/a"));
+
+        Assert.Equal(["list", "drain 3,7,2", "list", "replace 1 by 3", "list"], _storages.Calls);
+        Assert.Contains("'/mnt/a' is ambiguous; choose from h1:/mnt/a (disk 1), h2:/mnt/a (disk 3)", _runner.Error.ToString());
+    }
+
+    [Fact]
+    public async Task Name_should_be_refused_if_the_node_is_too_old_for_names()
+    {
+        await using RealDoor door = await RealDoor.StartAsync(_storages.Actions());
+
+        Assert.Equal(2, await RunAsync(door, "drain", "h1:/mnt/a"));
+
+        Assert.Contains("too old to know the names of disks", _runner.Error.ToString());
+    }
+
     private Task<int> RunAsync(RealDoor door, params string[] verb)
         => _runner.RunAsync(["admin", "storage", .. verb, "--endpoint", door.Address.ToString(), "--tls-ca", door.CaFile]);
 
     private sealed class FakeStorages
     {
-        private static readonly StorageList List = new()
+        private StorageList _list = new()
         {
             Epoch = 3,
             Shards = 5,
@@ -54,6 +92,22 @@ public sealed class StorageCommandsSpecs : IDisposable
         };
 
         public List<string> Calls { get; } = [];
+
+        public FakeStorages WithNames()
+        {
+            StorageEntry first = _list.Storages[0] with { Name = "h1:/mnt/a", Condition = "ok" };
+            _list = _list with
+            {
+                Storages =
+                [
+                    first with { Device = "/dev/sdb", Serial = "ZL2A" },
+                    first with { Id = 2, Name = "h1:/mnt/[b]", Condition = "failed", Failure = "it hangs", Serial = "ZL2B" },
+                    first with { Id = 3, Name = "h2:/mnt/a", Condition = "unreachable", State = "healing" },
+                    first with { Id = 4, InRing = false, State = "removed" },
+                ],
+            };
+            return this;
+        }
 
         public AdminAction[] Actions() =>
         [
@@ -86,7 +140,7 @@ public sealed class StorageCommandsSpecs : IDisposable
         private Task<StorageList> Note(string call)
         {
             Calls.Add(call);
-            return Task.FromResult(List);
+            return Task.FromResult(_list);
         }
     }
 }

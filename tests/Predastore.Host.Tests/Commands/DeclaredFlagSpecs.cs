@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Predastore.Host.Client;
 using Predastore.Host.Commands.Admin;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -26,7 +27,7 @@ public sealed class DeclaredFlagSpecs : FolderSpecs
     [InlineData("ldap/set", "--url u --user-base b --user-filter f --sync-interval 2m", "configuration.syncSeconds=120")]
     [InlineData("ldap/set", "--url u --user-base b --user-filter f", "configuration.syncSeconds=300 configuration.tls=verify")]
     [InlineData("site/switch", "--drain-seconds 2m", "drainSeconds=120 force=false")]
-    public void Flags_should_fill_the_request(string name, string words, string expected)
+    public async Task Flags_should_fill_the_request(string name, string words, string expected)
     {
         string file = Temp.Write("file", " secret\n");
         AdminContract action = AdminContracts.All.Single(one => one.Name == name);
@@ -38,7 +39,8 @@ public sealed class DeclaredFlagSpecs : FolderSpecs
         ParseResult result = command.Parse([.. words.Split(' ').Select(word => word == "FILE" ? file : word)]);
 
         Assert.Empty(result.Errors);
-        JsonNode? request = JsonSerializer.SerializeToNode(declared.Read<object>(result), action.RequestForm);
+        var numbersOnly = new NameLookup(null!, TimeProvider.System, CancellationToken.None);
+        JsonNode? request = JsonSerializer.SerializeToNode(await declared.ReadAsync<object>(result, numbersOnly), action.RequestForm);
         Assert.All(expected.Split(' ').Select(pair => pair.Split('=')), pair => Assert.Equal(
             pair[1], string.Concat($"{pair[0].Split('.').Aggregate(request, (node, key) => node![key])}".Split())));
     }

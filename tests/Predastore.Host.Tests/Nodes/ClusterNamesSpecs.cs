@@ -84,6 +84,19 @@ public sealed class ClusterNamesSpecs : ThreeNodeStatus
         Assert.Equal(("127.9.9.2", "disk-2"), (older.NameOfNode(2), older.NameOfDisk(2)));
     }
 
+    [Theory]
+    [InlineData("Node 2 is back online", " [node 2 = b]")]
+    [InlineData("Disk 1 of node 2 is slow, says node 3 to node 2", " [disk 1 = a:/mnt/d1, node 2 = b, node 3 = c]")]
+    [InlineData("It is missing on nodes 1, 2 and 3", " [node 2 = b, node 3 = c]")]
+    [InlineData("Disk 1 is in /mnt/d2 instead of /mnt/d1", "")]
+    [InlineData("Node 9 and disk 99999999999 are unknown, inode 2 is no node", "")]
+    public void Text_should_end_with_the_names_of_its_numbers(string text, string legend)
+    {
+        var names = ClusterNames.Of(MapOf("/mnt/d1", "a:1", "b:1", "c:1"));
+
+        Assert.Equal(text + legend, NameLegend.AddTo(text, () => names, ownNode: 1));
+    }
+
     private static ClusterMap MapOf(string path, params string[] addresses)
     {
         HostPort[] hosts = [.. addresses.Select(address => new HostPort(

@@ -256,7 +256,7 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
             Predastore.Host.Client.RedundancyLines.Tolerance(status.Redundancy));
         Assert.Equal(
             ["re-encoding: 30 objects left, 3 per second, estimated end 2026-05-01 00:00 UTC"],
-            Predastore.Host.Client.RedundancyLines.Progress(status.Maintenance));
+            Predastore.Host.Client.RedundancyLines.Progress(status));
     }
 
     // The queued shard may be on the node that is away. An object without parity is unreadable if that node has it.

@@ -18,6 +18,7 @@ const HEALTH = {
 };
 const TONES = { up: 'good', ok: 'good', removed: 'plain', joining: 'warn', stopping: 'warn', maintenance: 'warn', low: 'warn', healing: 'warn', draining: 'warn' };
 const state = word => badge(word, TONES[word] ?? 'bad');
+const nodeName = (status, number) => status.nodes.find(({ node }) => node === number)?.name ?? `node ${number}`;
 
 export async function healthView(page) {
   let status;
@@ -25,9 +26,9 @@ export async function healthView(page) {
     status = (await send('GET', '/_/status', { signal: page.signal })).json();
     const moves = status.raft.leader ? await moveCards(page.signal) : [];
     return [verdict(status), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
-      healing(status.maintenance)];
+      healing(status)];
   });
-  return [heading('Health', { about: `Cluster ${status.cluster}, as node ${status.answeredBy} sees it.`, actions: pause }), content];
+  return [heading('Health', { about: `Cluster ${status.cluster}, as ${nodeName(status, status.answeredBy)} sees it.`, actions: pause }), content];
 }
 
 function verdict({ health, warnings, replication }) {
@@ -45,14 +46,14 @@ function tiles(status) {
   const free = sum(systems, disk => disk.bytesFree);
   const { raft, ring } = status;
   return el('div.tiles', {},
-    tile('Nodes up', `${status.nodes.filter(node => node.state === 'up').length} of ${status.nodes.length}`, raft.leader ? `Leader: node ${raft.leader}` : 'No leader'),
+    tile('Nodes up', `${status.nodes.filter(node => node.state === 'up').length} of ${status.nodes.length}`, raft.leader ? `Leader: ${nodeName(status, raft.leader)}` : 'No leader'),
     tile('Disks healthy', `${all.filter(disk => disk.state === 'ok').length} of ${all.length}`, `${ring.data} data + ${ring.parity} parity shards`),
     tile('Space in use', `${Math.round(100 * (total - free) / (total || 1))} %`, `${size(free)} free of ${size(total)}`, meter('Space in use', total - free, total)),
     tile('Stored', size(sum(all, disk => disk.bytesLive)), `in ${count(sum(all, disk => disk.shards), 'shard')}, with parity`));
 }
 
 const nodes = status => card('Nodes', null, table('Nodes', [
-  ['Node', node => named('server', `Node ${node.node}`)],
+  ['Node', node => [named('server', node.name), el('p.hint', {}, `Node ${node.node}`)]],
   ['State', node => state(node.stopping ? 'stopping' : node.maintenanceUntil ? 'maintenance' : node.state)],
   ['Address', node => node.host, 'extra'],
   ['Metadata', node => node.replica?.role],
@@ -61,7 +62,8 @@ const nodes = status => card('Nodes', null, table('Nodes', [
 ], status.nodes));
 
 const disks = status => card('Disks', null, table('Disks', [
-  ['Disk', disk => [el('strong', {}, `Disk ${disk.id}`), el('p.hint', {}, `on node ${disk.node}`)]],
+  ['Disk', disk => [el('strong', {}, disk.name),
+    el('p.hint', {}, [`Disk ${disk.id}`, disk.device, disk.serial && `serial number ${disk.serial}`].filter(Boolean).join(', '))], 'subject'],
   ['State', disk => state(disk.state)],
   ['Space', ({ id, bytesTotal, bytesFree }) => bytesTotal > 0
     && [meter(`Space in use on disk ${id}`, bytesTotal - bytesFree, bytesTotal), el('p.hint', {}, `${size(bytesFree)} free of ${size(bytesTotal)}`)]],
@@ -103,11 +105,12 @@ const redundancy = ({ ring, redundancy: counts }) => counts && card('Redundancy'
   ...(counts.metadataLimits ?? []).map(limit => ['Limit', limit]),
 ])));
 
-function healing(work) {
+function healing({ maintenance: work, storages }) {
+  const diskName = id => storages.find(disk => disk.id === id)?.name ?? id;
   const total = name => sum(work.nodes, node => node[name]);
   return card('Healing', null, el('div.padded.stack', {},
     work.storages.map(({ storage, work: kind, percent, dataRows }) => el('div', {},
-      el('strong', {}, `Disk ${storage} is ${kind}: ${percent === null ? `${count(dataRows, 'object')} left` : `${percent} %`}`),
+      el('strong', {}, `Disk ${diskName(storage)} is ${kind}: ${percent === null ? `${count(dataRows, 'object')} left` : `${percent} %`}`),
       percent !== null && meter(`Healing of disk ${storage}`, percent, 100, false))),
     facts([
       ...(work.work ?? []).map(workFact),
