@@ -25,5 +25,6 @@ public static class AdminContracts
         .. Rewind.RewindActions.All, .. SharedSettings.SettingsActions.All, .. Sites.SiteActions.All,
         .. Storages.StorageActions.All, .. Traces.TraceActions.All, .. Traffic.TrafficActions.All, .. Upgrades.UpgradeActions.All,
         .. Users.IdentityActions.All,
+        .. Reviews.ReviewActions.All,
     ];
 }

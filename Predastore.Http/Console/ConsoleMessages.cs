@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Predastore.Http.Admin.Exposure;
 
 namespace Predastore.Http.Console;
 
@@ -33,10 +34,12 @@ internal sealed record PublicQuestion(IReadOnlyList<string> Buckets);
 
 /// <summary>Asks what everybody can reach in some buckets of the caller's account, and why.</summary>
 /// <param name="Deep">True to read the ACLs of more objects, of one bucket.</param>
-internal sealed record ExposureQuestion(IReadOnlyList<string> Buckets, bool Deep = false);
+/// <param name="After">Continues a deep scan.</param>
+internal sealed record ExposureQuestion(IReadOnlyList<string> Buckets, bool Deep = false, ScanCursor? After = null);
 
 /// <param name="Access">public, private or unknown.</param>
-internal sealed record ExposureAnswer(string Name, string Access, IReadOnlyList<string> Reasons);
+/// <param name="Next">Null unless the access is unknown only because more object ACLs remain to be read.</param>
+internal sealed record ExposureAnswer(string Name, string Access, IReadOnlyList<string> Reasons, ScanCursor? Next);
 
 /// <summary>Who signed a request.</summary>
 /// <param name="User">Null for the root of an account and for a role.</param>
@@ -44,8 +47,13 @@ internal sealed record ExposureAnswer(string Name, string Access, IReadOnlyList<
 /// <param name="Name">The person, for the menu.</param>
 /// <param name="Routes">The admin routes that the caller may use.</param>
 /// <param name="IsTeam">True if a policy of the caller grants <c>rewind:Restore</c> on some bucket.</param>
+/// <param name="CorsOrigins">The origins whose pages may use buckets without CORS rules.</param>
 internal sealed record ConsoleCaller(
-    string Arn, string Account, string? User, bool IsAdmin, string Name, IReadOnlyList<string> Routes, bool IsTeam);
+    string Arn, string Account, string? User, bool IsAdmin, string Name, IReadOnlyList<string> Routes, bool IsTeam,
+    IReadOnlyList<string> CorsOrigins);
+
+/// <summary>The access key that a user name and a secret key belong to.</summary>
+internal sealed record KeyAnswer(string Id);
 
 /// <summary>Asks what <c>rewind:Restore</c> lets the caller do in a bucket.</summary>
 internal sealed record RestoreQuestion(string Bucket, string Prefix = "");
@@ -89,6 +97,7 @@ internal sealed record PolicyProblem(int Line, int Column, string Message, bool 
 [JsonSerializable(typeof(ExposureQuestion))]
 [JsonSerializable(typeof(ExposureAnswer[]))]
 [JsonSerializable(typeof(ConsoleCaller))]
+[JsonSerializable(typeof(KeyAnswer))]
 [JsonSerializable(typeof(RestoreQuestion))]
 [JsonSerializable(typeof(RestoreAnswer))]
 [JsonSerializable(typeof(RightsQuestion))]

@@ -32,6 +32,12 @@ internal sealed class ConsoleQuestions(Gate gate)
     {
         CancellationToken cancel = http.RequestAborted;
         byte[] body = await BodyAsync(http, BodyBytesMax);
+        if (target.Path[Prefix.Length..] == "key")
+        {
+            await WriteAsync(new KeyAnswer(await NamedKeys.FindAsync(gate, http, target, body)), ConsoleJson.Default.KeyAnswer);
+            return;
+        }
+
         bool isSecure = http.Request.IsHttps;
         AccessKey? stored = await gate.Identities.ReadCallerAsync(target, http.Request.Headers, cancel);
         AccessKey key = gate.Authenticator.AuthenticateApi("s3", http.Request.Method, target, http.Request.Headers, body, stored);
@@ -54,7 +60,7 @@ internal sealed class ConsoleQuestions(Gate gate)
                 json.ExposureAnswerArray),
             _ => throw S3Error.InvalidRequest.Because(
                 "There is no such console query. "
-                + "Valid queries: caller, refused, folders, alias, policy, public, exposure, restore."),
+                + "Valid queries: caller, key, refused, folders, alias, policy, public, exposure, restore."),
         });
 
         Task WriteAsync<T>(T answer, JsonTypeInfo<T> form) => http.Response.WriteAsJsonAsync(answer, form, cancellationToken: cancel);
@@ -71,14 +77,14 @@ internal sealed class ConsoleQuestions(Gate gate)
         return body;
     }
 
-    private static ConsoleCaller Describe(AccessKey key, IRequestKeys facts)
+    private ConsoleCaller Describe(AccessKey key, IRequestKeys facts)
     {
         PolicyPrincipal caller = key.Principal;
         return new ConsoleCaller(
             caller.Arn, caller.Account, caller.UserName, AdminRights.IsRootKey(key),
             caller.Directory?.Login ?? caller.UserName ?? caller.Arn.Split(':', '/')[^1],
             [.. AdminRoutes.All.Select(route => route.Key).Where(route => AdminRights.AllowsRoute(key, route, facts))],
-            AdminRights.MayRestoreSome(key));
+            AdminRights.MayRestoreSome(key), [.. gate.CorsOf(null).SelectMany(rule => rule.Origins)]);
     }
 
     private async Task<RestoreAnswer> RestoreAsync(

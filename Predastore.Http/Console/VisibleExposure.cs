@@ -21,7 +21,9 @@ internal sealed class VisibleExposure(Gate gate, PolicyPrincipal caller, HttpCon
         if (asked.Buckets.Count > (asked.Deep ? 1 : BucketsMax))
             throw S3Error.InvalidRequest.Because(
                 $"A console query can list at most {BucketsMax} buckets, and a deep scan only one.");
-        var scanner = new AclScanner(gate, asked.Deep ? VersionsOfOne : VersionsInList);
+        if (asked.After is { } after && !(asked.Deep && asked.Buckets.Contains(after.Bucket) && after.SoFar is { Scanned: >= 0 }))
+            throw S3Error.InvalidRequest.Because("To continue a deep scan, set after to the unchanged value of next.");
+        var scanner = new AclScanner(gate, asked.Deep ? VersionsOfOne + (asked.After?.SoFar?.Scanned ?? 0) : VersionsInList);
         List<ExposureAnswer> answers = [];
         foreach (string name in asked.Buckets.Where(name => ResourceName.IsValidBucket(name ?? "")))
         {
@@ -32,9 +34,13 @@ internal sealed class VisibleExposure(Gate gate, PolicyPrincipal caller, HttpCon
             bool scans = PublicAclSettings.IgnoredBy(gate, bucket) is null && May(bucket, "s3:ListBucket")
                 && May(bucket, "s3:ListBucketVersions") && May(bucket, "s3:GetObjectAcl", onAllObjects: true)
                 && May(bucket, "s3:GetObjectVersionAcl", onAllObjects: true);
-            BucketExposure exposure = Exposures.Of(
-                gate, bucket, scans ? await scanner.ScanAsync(bucket, cancel) : null, action => May(bucket, action));
-            answers.Add(new ExposureAnswer(name, exposure.Access, exposure.Reasons));
+            ScanCursor? scan = scans ? await scanner.ScanAsync(bucket, asked.After, cancel) : null;
+            BucketExposure exposure = Of(scan?.SoFar);
+            bool isPrivateSoFar = scan?.SoFar is { Complete: false } soFar
+                && Of(soFar with { Complete = true }).Access == BucketExposure.Private;
+            answers.Add(new ExposureAnswer(name, exposure.Access, exposure.Reasons, isPrivateSoFar ? scan : null));
+
+            BucketExposure Of(ObjectAclScan? objects) => Exposures.Of(gate, bucket, objects, action => May(bucket, action));
         }
 
         return [.. answers];

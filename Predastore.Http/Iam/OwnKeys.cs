@@ -63,5 +63,5 @@ internal static partial class OwnKeys
     }
 
     [GeneratedRegex("^A[KS]IA[A-Z2-7]{16}$")]
-    private static partial Regex GeneratedId();
+    public static partial Regex GeneratedId();
 }

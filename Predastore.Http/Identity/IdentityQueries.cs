@@ -15,4 +15,9 @@ internal static class IdentityQueries
     public static IAsyncEnumerable<IdentityRow> ListIdentitiesAsync(
         this IObjectStore store, ListIdentities query, CancellationToken cancel)
         => store.PagesAsync(new Query { ListIdentities = query }, cancel).SelectMany(page => page.Identities);
+
+    /// <summary>The access keys of a user.</summary>
+    public static IAsyncEnumerable<IdentityRow> KeysOfAsync(this IObjectStore store, IdentityRow user, CancellationToken cancel)
+        => store.ListIdentitiesAsync(
+            new ListIdentities { Kind = IdentityType.IdentityKey, Account = user.Account, Prefix = user.Id + "/" }, cancel);
 }

@@ -74,6 +74,13 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
         };
     }
 
+    /// <summary>A session of a role without tags, claims or a policy of its own.</summary>
+    public PolicyPrincipal PlainSession(IdentityRow role, string name) => RoleSession(role, new Session
+    {
+        Id = "", Secret = "", Account = role.Account, Kind = role.Kind, Principal = role.Id, Name = name,
+        IssuedMs = 0, ExpiresMs = 0,
+    });
+
     /// <summary>Policies of an identity and of its groups. A group that was not found denies everything: it might have a Deny.</summary>
     public IReadOnlyList<Policy> PoliciesOf(IdentityRow identity)
         => [.. OwnPolicies(identity), .. identity.Groups.SelectMany(GroupPolicies)];

@@ -19,6 +19,9 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
     /// </summary>
     public bool IsPrefix { get; init; }
 
+    /// <summary>Null for one real request. With it, <see cref="IsPrefix"/> follows the case that the set names.</summary>
+    internal RequestSet? Set { get; init; }
+
     /// <summary>The action as compiled policies compare it.</summary>
     internal string ActionInLowerCase { get; } = S3Actions.Find(action)?.InLowerCase ?? action.ToLowerInvariant();
 
@@ -26,9 +29,11 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
     internal ActionScope Scope { get; } = ScopedActions.ScopeOf(action);
 
     /// <summary>The same request without a signature.</summary>
-    internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix };
+    internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix, Set = Set };
 
-    internal KeyValues Find(ConditionKey key) => Principal.TryFind(key, out KeyValues values) ? values : keys.Find(key);
+    internal KeyValues Find(ConditionKey key) => Set is not null && Set.Varies(key, Principal) ? Set.Open()
+        : Principal.TryFind(key, out KeyValues values) ? values
+        : keys.Find(key);
 }
 
 /// <summary>ARNs of S3's resources.</summary>

@@ -16,6 +16,9 @@ internal sealed class Condition(string name, ConditionOperator operation, Condit
         _ => operation.IfExists || operation.Negated,
     };
 
+    /// <summary>Its values, if it compares texts with their case; else null.</summary>
+    public PatternText[]? Patterns => values[0].Pattern is null ? null : [.. values.Select(value => value.Pattern!)];
+
     public bool Holds(AccessRequest request)
     {
         KeyValues found = request.Find(key);

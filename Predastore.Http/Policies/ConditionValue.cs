@@ -11,6 +11,9 @@ internal abstract class ConditionValue
     /// <summary>True for the text <c>true</c>; of a value for <c>Null</c> and <c>Bool</c>.</summary>
     public virtual bool IsTrue => false;
 
+    /// <summary>Null unless it is a text that is compared with its case.</summary>
+    public virtual PatternText? Pattern => null;
+
     /// <summary>True if a request's value fits. A value that cannot be read as the type fits nothing.</summary>
     public abstract bool Matches(string there, AccessRequest request);
 
@@ -65,11 +68,15 @@ internal abstract class ConditionValue
 
     private sealed class Text(PatternText text, bool ignoreCase) : ConditionValue
     {
+        public override PatternText? Pattern => ignoreCase ? null : text;
+
         public override bool Matches(string there, AccessRequest request) => text.Is(there, ignoreCase, request);
     }
 
     private sealed class Like(PatternText pattern) : ConditionValue
     {
+        public override PatternText Pattern => pattern;
+
         public override bool Matches(string there, AccessRequest request) => pattern.Matches(there, request);
     }
 

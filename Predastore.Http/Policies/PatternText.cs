@@ -138,6 +138,10 @@ internal sealed class PatternText
         return start.IsEmpty;
     }
 
+    /// <summary>What every text that fits begins with: all before the first wildcard, or variable without a value.</summary>
+    public string StartFor(AccessRequest request)
+        => string.Concat(_parts.Select(part => part.ValueFor(request)).TakeWhile(text => text is not null));
+
     /// <summary>True if it is that text, for patterns without wildcards. Never if a variable has no value.</summary>
     public bool Is(string text, bool ignoreCase, AccessRequest request)
         => string.Equals(_plain ?? TextOf(request, text.Length), text, ignoreCase ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal);

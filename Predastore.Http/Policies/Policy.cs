@@ -67,6 +67,8 @@ public sealed class Policy
     /// <summary>The facts that its conditions and variables name.</summary>
     public CostlyFacts AsksFor { get; }
 
+    internal IEnumerable<PolicyStatement> Statements => _statements.Select(statement => statement.Source);
+
     /// <summary>A sentence for each condition whose key never has a value.</summary>
     public IEnumerable<string> Warnings
         => _statements.SelectMany(statement => IdleConditions.Find(statement.Source), (_, idle) => $"In {Name}: {idle.Text}.");
@@ -105,8 +107,13 @@ public sealed class Policy
                 answer = new PolicyAnswer(statement.Source, false, reach);
         }
 
-        return _limitsOfPublic.Length > 0 && answer.Reach == Reach.Shared
-            && IsDeniedToPublic(request.Unsigned()) ? default : answer;
+        // The limit also voids an Allow for the account, but only beside one for everybody, which a set may only have assumed.
+        bool isLimited = _limitsOfPublic.Length > 0 && request.Set switch
+        {
+            null => answer.Reach == Reach.Shared,
+            var set => !set.IsBestCase && answer.Reach is Reach.Shared or Reach.Account,
+        };
+        return isLimited && IsDeniedToPublic(request.Unsigned()) ? default : answer;
     }
 
     /// <summary>What became of each statement, for explanations.</summary>
@@ -143,7 +150,8 @@ public sealed class Policy
                 return StatementOutcome.OtherPrincipal;
             foreach (ConditionAt one in Source.Conditions)
             {
-                if (!(request.IsPrefix && one.DependsOnObject ? oneIsEnough : one.Condition.Holds(request)))
+                if (!(request.Set?.Meets(one, Source.Effect, request)
+                    ?? (request.IsPrefix && one.DependsOnObject ? oneIsEnough : one.Condition.Holds(request))))
                 {
                     failed = one.Condition;
                     return StatementOutcome.ConditionFails;
@@ -157,6 +165,7 @@ public sealed class Policy
         {
             _ when request.Scope == ActionScope.Cluster => ScopedActions.CoversCluster(Source),
             null => true,
+            var resources when request.Set is { } set => set.Covers(resources, Source.Effect, request),
             var resources when request.IsPrefix => resources.MatchesBelow(request, oneIsEnough),
             var resources => resources.Matches(request.Resource, request),
         };

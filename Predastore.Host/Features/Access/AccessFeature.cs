@@ -4,6 +4,7 @@ using Predastore.Actors.Problems;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
+using Predastore.Http.Admin.Reviews;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Migration;
 using Predastore.Http.Requests;
@@ -19,6 +20,7 @@ internal sealed class AccessFeature(NodeContext context) : NodeFeature
 
     public override IEnumerable<AdminAction> Actions(Gate gate) =>
     [
+        .. new ReviewAdmin(gate, context.RootAccount).Actions(),
         .. new IdentityAdmin(gate, context.RootAccount).Actions(), .. new QuotaAdmin(gate).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
     ];

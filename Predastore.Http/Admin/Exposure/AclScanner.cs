@@ -73,12 +73,13 @@ internal sealed class AclScanner(Gate gate, long versionsMax)
     }
 
     /// <summary>Scans one bucket as far as one request may.</summary>
-    public async Task<ObjectAclScan> ScanAsync(BucketRow bucket, CancellationToken cancel)
+    /// <param name="after">What an earlier call returned; null to begin.</param>
+    public async Task<ScanCursor> ScanAsync(BucketRow bucket, ScanCursor? after, CancellationToken cancel)
     {
-        var at = new ScanCursor(bucket.Name, SoFar: Nothing);
+        ScanCursor at = after ?? new(bucket.Name, SoFar: Nothing);
         while (IsOpen(at) && !IsLate)
             at = await StepAsync(bucket, at, cancel);
-        return at.SoFar!;
+        return at;
     }
 
     private static PublicObject? Find(BucketRow bucket, ListEntry entry)

@@ -49,7 +49,7 @@ internal static class Exposures
             + (grant.BlockedBy is null ? "" : $" No effect, because of {grant.BlockedBy}.");
     }
 
-    private static IEnumerable<string> Describe(ObjectAclScan scan)
+    public static IEnumerable<string> Describe(ObjectAclScan scan)
     {
         if (scan.Current + scan.Noncurrent > 0)
         {
@@ -71,6 +71,6 @@ internal static class Exposures
 
     private static string Name(string who) => who == PublicGrant.Anonymous ? "anonymous callers" : "any authenticated user";
 
-    private static string List(IReadOnlyList<string> names)
+    public static string List(IReadOnlyList<string> names)
         => names is [PublicGrants.AllExcept, ..] ? $"{names[0]} {string.Join(", ", names.Skip(1))}" : string.Join(", ", names);
 }

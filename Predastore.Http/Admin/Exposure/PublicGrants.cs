@@ -28,7 +28,7 @@ internal static class PublicGrants
                where who is not null
                select new PublicGrant(
                    $"bucket policy, {statement}", who, allows, Patterns(statement.Actions), Patterns(statement.Resources),
-                   [.. statement.Conditions.Select(one => $"{one.Condition} {string.Join(" or ", one.Values)}")],
+                   Conditions(statement),
                    allows && isRestricted ? "RestrictPublicBuckets" : null),
         ];
         return found.Exists(grant => grant.Allows) ? found : [];
@@ -40,6 +40,16 @@ internal static class PublicGrants
         .Select(grants => new PublicGrant(
             BucketAcl, grants.Key, true, [.. grants.SelectMany(grant => ActionsOf(grant.Permission)).Distinct()], [bucket.Name],
             [], ignoredBy));
+
+    public static string[] Conditions(PolicyStatement statement)
+        => [.. statement.Conditions.Select(one => $"{one.Condition} {string.Join(" or ", one.Values)}")];
+
+    public static string[] Patterns(PatternList? list)
+    {
+        IEnumerable<string> names = (list?.Items ?? []).Select(
+            item => item.Text.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? item.Text[S3Arn.Prefix.Length..] : item.Text);
+        return list is { Not: true } ? [AllExcept, .. names] : [.. names];
+    }
 
     // A statement that is tied to addresses is not public by the rules of AWS, but callers there still need no key.
     private static string? WhoOf(PolicyStatement statement)
@@ -57,13 +67,6 @@ internal static class PublicGrants
 
     private static bool IsByAddress(PolicyStatement statement) => statement.Effect == PolicyEffect.Allow
         && Array.TrueForAll(statement.Conditions, one => one.Key.Name is "aws:sourceip" or "aws:principaltype");
-
-    private static string[] Patterns(PatternList? list)
-    {
-        IEnumerable<string> names = (list?.Items ?? []).Select(
-            item => item.Text.StartsWith(S3Arn.Prefix, StringComparison.Ordinal) ? item.Text[S3Arn.Prefix.Length..] : item.Text);
-        return list is { Not: true } ? [AllExcept, .. names] : [.. names];
-    }
 
     private static string[] ActionsOf(string permission) => permission switch
     {

@@ -19,7 +19,7 @@ internal static class BucketDecision
         BucketRow bucket = on.Bucket;
         bool isObject = S3Actions.Find(action) is { } known ? known.Resource == S3ResourceType.Object : on.Key.Length > 0;
         string resource = isObject ? S3Arn.Object(bucket.Name, on.Key) : bucket.Name.Length > 0 ? S3Arn.Bucket(bucket.Name) : S3Arn.Everything;
-        asked = new AccessRequest(caller, action, resource, keys) { IsPrefix = on.IsPrefix };
+        asked = new AccessRequest(caller, action, resource, keys) { IsPrefix = on.IsPrefix, Set = on.Set };
         var ofBucket = new AccessTarget
         {
             Owner = bucket.Owner,

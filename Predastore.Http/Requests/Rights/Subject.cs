@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Http.Policies;
 using Predastore.Http.Requests.Aliases;
 
 namespace Predastore.Http.Requests.Rights;
@@ -14,6 +15,9 @@ internal sealed record Subject(
 {
     /// <summary>True if the right is asked for on every key that begins with <see cref="Key"/>.</summary>
     public bool IsPrefix { get; init; }
+
+    /// <summary>Null unless a review asks about many requests at once.</summary>
+    public RequestSet? Set { get; init; }
 
     /// <summary>The bucket alias through which a copy source is read; null for none.</summary>
     public BucketAlias? Alias { get; init; }

@@ -95,6 +95,31 @@ public sealed class ConsoleQuestionSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(user, "caller", new { })).Status);
     }
 
+    [Fact]
+    public async Task Name_and_secret_should_find_the_key_and_tell_nothing_else()
+    {
+        AccessKey first = await door.UserAsync("named");
+        IamReply made = await door.DoneAsync("CreateAccessKey", ("UserName", "named"));
+        await door.AdminAsync("AddKey", ("UserName", "named"), ("AccessKeyId", "chosen"), ("SecretAccessKey", "password"));
+        var second = new AccessKey(made["AccessKeyId"], made["SecretAccessKey"], first.Account);
+
+        Assert.Equal(first.Id, (string?)(await AskAsync(first with { Id = "Named" }, "key", new { }))["id"]);
+        Assert.Equal(second.Id, (string?)(await AskAsync(second with { Id = "111111111111:named" }, "key", new { }))["id"]);
+        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(first with { Id = "named" }, "caller", new { })).Status);
+        await door.AdminAsync("SetKeyStatus", ("AccessKeyId", second.Id), ("Status", "Inactive"));
+        AccessKey[] refused =
+        [
+            first with { Id = "nobody" }, first with { Id = "named", Secret = "wrong" }, second with { Id = "named" },
+            first with { Id = "named", Secret = "password" }, first with { Id = "222222222222:named" },
+        ];
+        foreach (AccessKey key in refused)
+        {
+            (HttpStatusCode status, string body) = await SendAsync(key, "key", new { });
+            Assert.Equal(HttpStatusCode.Forbidden, status);
+            Assert.Contains("No user with this name has an active key with this secret.", body, StringComparison.Ordinal);
+        }
+    }
+
     private async Task<AccessKey> UserAsync(string statements)
     {
         string name = Guid.NewGuid().ToString();

@@ -1,4 +1,6 @@
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.Ldap;
+using Predastore.Http.Admin.Reviews;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Minio;
@@ -45,6 +47,24 @@ public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
         await ConfigureAsync();
 
         Assert.Equal("200", await _iam.S3Async(Alice, "GET", "/"));
+    }
+
+    [Fact]
+    public async Task Review_of_a_bucket_should_list_the_group_and_its_known_member()
+    {
+        await ConfigureAsync();
+        Set("group_mappings", Slapd.Developers, "{'policy':'readwrite'}");
+        await ImportAsync();
+        Assert.Equal("200", await _iam.S3Async(Alice, "PUT", "/shared"));
+        IEnumerable<AdminAction> reviews = new ReviewAdmin(_iam.Door.Gate, Alice.Account.Id).Actions();
+
+        BucketReview bucket = await reviews.AskAsync(ReviewActions.Bucket, new("shared"));
+        UserReview alice = await reviews.AskAsync(ReviewActions.User, new("ldap:alice"));
+
+        Assert.Equal(
+            ["root yes", "user yes", "group yes"], bucket.Callers.Select(one => $"{one.Kind} {one.Permissions.Write.Allowed}"));
+        Assert.Equal((bucket.Callers[1].Name, bucket.Callers[2].Name), (alice.Name, alice.Groups.Single()));
+        Assert.Equal("shared", alice.Buckets.Single().Name);
     }
 
     [Fact]

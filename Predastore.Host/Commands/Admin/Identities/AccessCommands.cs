@@ -12,9 +12,9 @@ internal static class AccessCommands
 {
     public static IEnumerable<Command> Create(CommandContext context)
     {
-        yield return new Command("access", "Explain why a request is allowed or denied, and list the administrators.")
+        yield return new Command("access", "Explain a denied request, and show who can use a bucket or administer the store.")
         {
-            Explain().Create(context), AdministratorCommands.List().Create(context),
+            Explain().Create(context), ReviewCommands.Bucket(context), AdministratorCommands.List().Create(context),
         };
         yield return new Command("bucket-policy", "Manage the policy of any bucket, even one that locks out the bucket's owner.")
         {

@@ -31,6 +31,7 @@ internal static class IdentityCommands
         yield return new Command("user", "Manage the IAM users of an account.")
         {
             Make("list", "List users.", "ListUsers", [], Table("Users", ("User", "UserName"), ("Created", "CreateDate"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
+            ReviewCommands.User(context),
             Make("add", "Add a user and print their access key. The user has only the permissions that the options grant.", "AddUser",
                 [(Needed("--name", "The user."), "UserName"), .. Rights(), (Policies(), "Policies"), (Several("--group", "A group to add the user to."), "Groups")], ShowKey).Create(context),
             Make("set", "Create or update a user with the given access key and exactly the given permissions. Safe to repeat in scripts.", "SetUser",
