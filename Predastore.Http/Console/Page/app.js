@@ -4,10 +4,13 @@ import { checkView } from './access/check.js';
 import { groupsView, groupView } from './access/groups.js';
 import { ownKeysView } from './access/keys.js';
 import { policiesView } from './access/policies.js';
+import { whoView } from './access/review.js';
 import { usersView, userView } from './access/users.js';
 import { bucketsView } from './buckets/buckets.js';
 import { objectsView } from './buckets/objects.js';
+import { searchView } from './buckets/search.js';
 import { versionsView } from './buckets/versions.js';
+import { banner, refreshBanner, watchProblems } from './cluster/banner.js';
 import { eventsView } from './cluster/events.js';
 import { healthView } from './cluster/health.js';
 import { replicationView } from './cluster/replication.js';
@@ -29,7 +32,7 @@ import { heading } from './ui/layout.js';
 import { clearErrors, problem } from './ui/messages.js';
 
 const VIEWS = {
-  buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView,
+  buckets: bucketsView, objects: objectsView, versions: versionsView, settings: settingsView, search: searchView, who: whoView,
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
   rewind: rewindView, changes: changesView, undelete: undeleteView, deleted: deletedView,
@@ -47,6 +50,9 @@ async function show(isReload = false) {
   const page = { signal, reload: () => signal.aborted || show(true) };
   markMenu(view);
   main.ariaBusy = 'true';
+  // The Health page lists all problems.
+  const top = view !== 'health' && banner;
+  if (top) refreshBanner();
   let content;
   try {
     content = await VIEWS[view](page, ...parts.map(decodeURIComponent));
@@ -55,7 +61,7 @@ async function show(isReload = false) {
     content = [heading(title), problem(error, button('Try again', page.reload))];
   }
   if (signal.aborted) return;
-  fill(main, content);
+  fill(main, top, content);
   main.ariaBusy = null;
   document.title = `${main.querySelector('h1').textContent} · Predastore`;
   if (!isReload) scrollTo(0, 0);
@@ -66,6 +72,7 @@ async function show(isReload = false) {
 await signIn(main);
 const start = await showMenu(main);
 showUnfinished();
+watchProblems();
 addEventListener('hashchange', () => {
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
   clearErrors();

@@ -10,7 +10,7 @@ import { icon } from './ui/icons.js';
 
 const PARENTS = {
   objects: 'buckets', versions: 'buckets', rewind: 'buckets', changes: 'buckets', undelete: 'buckets', settings: 'buckets',
-  user: 'users', group: 'groups',
+  search: 'buckets', who: 'buckets', user: 'users', group: 'groups',
 };
 const bar = document.getElementById('bar');
 const root = document.documentElement;

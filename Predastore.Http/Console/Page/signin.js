@@ -1,21 +1,24 @@
-// Asks for an access key or a directory password, or sends the user to a provider. The key lives as long as the tab.
+// Asks for an access key or a directory password, or sends the user to a provider. The key lives as long as the tabs that use it.
 import { consoleAsk, fetchSettings, session } from './api/client.js';
 import { assume, begin, finish, providers } from './api/openid.js';
 import { directoryKeys, hasDirectory } from './api/sts.js';
+import { keysOfOtherTab, offerKeys, sharesSignIn, withdrawKeys } from './api/tabs.js';
 import { button, field, form, submit } from './ui/controls.js';
 import { el, fill } from './ui/dom.js';
 import { notice, problem } from './ui/messages.js';
 
+const OTHER_TAB_MS = 100;
 const PLAIN_WORDS = {
   SignatureDoesNotMatch: 'The secret key is wrong.',
-  InvalidAccessKeyId: 'This access key is unknown, inactive or expired.',
+  InvalidAccessKeyId: 'The access key is unknown, inactive or expired, or no user has this name and this secret key.',
   ExpiredToken: 'Your session has expired. Sign in again.',
   RequestTimeTooSkewed: 'The clock of this computer and that of the server differ by more than 15 minutes.',
 };
 const KEY = {
-  offer: 'Use an access key', hint: 'The secret stays in this tab. It signs your requests and is never sent.', exposed: 'files',
+  offer: 'Use an access key', exposed: 'files',
+  hint: `The secret signs your requests and is never sent. It stays in ${sharesSignIn ? 'your open tabs' : 'this tab'} until you sign out.`,
   fields: () => [
-    field('Access key', 'id', { required: true, autocomplete: 'username' }),
+    field('User name or access key', 'id', { required: true, autocomplete: 'username' }),
     field('Secret key', 'secret', { required: true, type: 'password', autocomplete: 'current-password' }),
     el('details', {}, el('summary', {}, 'I have a session token'), field('Session token', 'token')),
   ],
@@ -38,13 +41,19 @@ export async function signIn(main) {
     el('img', { src: './_/console/icon.svg', alt: '', width: 48, height: 48 }),
     el('h1', {}, 'Predastore'), el('p.soft', {}, about), content));
   let refusal;
+  let shared;
   try {
     const identity = await finish();
     const kept = sessionStorage.getItem('keys');
     if (identity) return await enter(await assume(identity.token, await chooseRole(identity.roles, show)));
     if (kept) return await enter(JSON.parse(kept));
+    // The form does not flash up if another tab answers at once, and does not wait if none does.
+    shared = keysOfOtherTab();
+    const keys = await Promise.race([shared, new Promise(resolve => setTimeout(resolve, OTHER_TAB_MS))]);
+    if (keys) return await enter(keys);
   } catch (error) {
     refusal = problem(error);
+    shared = undefined;
   }
   const choices = el('div.choices', { hidden: true });
   const offerAccounts = () => fill(main.querySelector('p.soft'), 'Sign in with your account or an access key.');
@@ -72,21 +81,28 @@ export async function signIn(main) {
       offer(back, way);
       draw(way);
     }));
-    show('Sign in with an access key.', refusal, choices, current, other);
+    show('Sign in with your user name or an access key.', refusal, choices, current, other);
     draw(KEY);
+    const isInUse = () => [...current.querySelectorAll('input')].some(one => one.value);
+    shared?.then(keys => current.isConnected && !isInUse() && enter(keys).then(resolve, () => {}));
     hasDirectory().then(isConfigured => {
       if (!isConfigured || !current.isConnected) return;
       offerAccounts();
       other.hidden = false;
-      const isInUse = [...current.querySelectorAll('input')].some(one => one.value);
-      if (!isInUse) draw(DIRECTORY);
-      offer(...isInUse ? [DIRECTORY, KEY] : [KEY, DIRECTORY]);
+      if (!isInUse()) draw(DIRECTORY);
+      offer(...isInUse() ? [DIRECTORY, KEY] : [KEY, DIRECTORY]);
     }, () => {});
   });
 }
 
-/** Loads the page anew, so that no upload goes on with the key. */
+/** Also in the other tabs that use the key. */
 export function signOut() {
+  withdrawKeys(session.keys);
+  leave();
+}
+
+// Loads the page anew, so that no upload goes on with the key.
+function leave() {
   sessionStorage.clear();
   location.replace('./');
 }
@@ -98,9 +114,18 @@ const chooseRole = (roles, show) => (roles.length === 1 ? roles[0] : new Promise
 async function enter(keys) {
   Object.assign(session, await fetchSettings(), { keys });
   try {
-    Object.assign(session, await consoleAsk('caller'));
+    Object.assign(session, await consoleAsk('caller').catch(asUser));
   } catch (error) {
     throw Object.assign(error, { message: PLAIN_WORDS[error.code] ?? error.message });
   }
-  sessionStorage.setItem('keys', JSON.stringify(keys));
+  sessionStorage.setItem('keys', JSON.stringify(session.keys));
+  offerKeys(session.keys, leave);
+}
+
+// Takes the ID for a user name, and asks which key of that user has the secret.
+async function asUser(refusal) {
+  if (session.keys.token || !['InvalidAccessKeyId', 'SignatureDoesNotMatch'].includes(refusal.code)) throw refusal;
+  const { id } = await consoleAsk('key').catch(error => Promise.reject(error.status >= 500 || error.code === 'RequestTimeTooSkewed' ? error : refusal));
+  session.keys = { ...session.keys, id };
+  return consoleAsk('caller');
 }

@@ -61,7 +61,7 @@ export async function visit(address) {
 }
 
 export async function signIn(id = env.AWS_ACCESS_KEY_ID, secret = env.AWS_SECRET_ACCESS_KEY) {
-  await enter({ 'Access key': id, 'Secret key': secret }, page);
+  await enter({ 'User name or access key': id, 'Secret key': secret }, page);
   await page.keyboard.press('Enter');
   await role('heading', 'Buckets').waitFor();
 }

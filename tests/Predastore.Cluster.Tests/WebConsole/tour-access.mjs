@@ -23,8 +23,8 @@ export default {
     await see('read-photos');
     await follow('Users');
     await click('New user');
-    await answer('Add user', { Name: 'ann' });
-    await click('New key');
+    await enter({ Name: 'ann' });
+    await click('Add user');
     key = [await role('textbox', 'Access key').inputValue(), await role('textbox', 'Secret key').inputValue()];
     await look('new-key');
     await escape();
@@ -40,6 +40,7 @@ export default {
     await click('Add to group');
     await answer('Add', { Group: 'staff' });
     await role('link', 'staff').waitFor();
+    await see('from group staff', page.getByRole('row', { name: 'read-photos' }));
     await look('user');
   },
 

@@ -31,7 +31,7 @@ const drawMedia = () => page.evaluate(async () => {
 export default {
   async 'a wrong secret is refused, and the right one is never sent'() {
     await look('signin');
-    await enter({ 'Access key': process.env.AWS_ACCESS_KEY_ID, 'Secret key': 'wrong' }, page);
+    await enter({ 'User name or access key': process.env.AWS_ACCESS_KEY_ID, 'Secret key': 'wrong' }, page);
     await click('Sign in');
     await see(/SignatureDoesNotMatch · request [0-9A-F]{16}/);
     const sent = [];

@@ -47,7 +47,7 @@ async function signOut() {
 async function withKey(name) {
   await signOut();
   await click('Use an access key');
-  await enter({ 'Access key': name, 'Secret key': SECRET }, page);
+  await enter({ 'User name or access key': name, 'Secret key': SECRET }, page);
   await click('Sign in');
 }
 
@@ -136,10 +136,13 @@ await run({
     await withKey('imported');
     await arrive('imported', 'Buckets', ALL);
     await visit('objects/media');
-    await openAll('Bucket', ['Objects', 'Versions', 'Rewind', 'Deleted objects', 'Settings']);
+    await openAll('Bucket', ['Objects', 'Versions', 'Rewind', 'Deleted objects', 'Access', 'Settings']);
     await visit('users');
     await click('New user');
-    await answer('Add user', { Name: 'erin' });
+    await enter({ Name: 'erin' });
+    await click('Add user', dialog);
+    await see('Copy the secret now.');
+    await escape();
     await click('Allow a bucket');
     await answer('Allow', { Bucket: 'media', Folder: '100%' });
     await click('Edit read-media-100');

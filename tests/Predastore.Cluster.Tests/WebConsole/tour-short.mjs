@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { click, dialog, escape, follow, look, page, role, run, s3, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
+import review from './tour-review.mjs';
 
 const steps = { ...objects, ...access };
 const chosen = [
@@ -16,7 +17,7 @@ const chosen = [
 
 await run({
   async 'without a directory there is no form for a password'() {
-    await see('Sign in with an access key.');
+    await see('Sign in with your user name or an access key.');
     assert.equal(await page.evaluate(async () => (await import('/_/console/api/sts.js')).hasDirectory()), false);
     assert.equal(await page.getByText(/directory/i).count(), 0);
   },
@@ -36,6 +37,8 @@ await run({
     await look('bucket-access-reasons');
     await escape();
   },
+
+  ...review,
 
   async 'see the health of the cluster'() {
     await visit('health');

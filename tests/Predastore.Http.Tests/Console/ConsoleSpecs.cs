@@ -55,7 +55,7 @@ public sealed partial class ConsoleSpecs(DoorFixture fixture) : IClassFixture<Do
     public async Task Browser_should_show_the_form_to_sign_in()
     {
         await using var browser = new Browser(fixture.Door.Console.ToString(), "--ignore-certificate-errors", "--dump-dom");
-        Assert.Contains("Sign in with an access key", await browser.Output.WaitAsync(Limit), StringComparison.Ordinal);
+        Assert.Contains("Sign in with your user name or an access key", await browser.Output.WaitAsync(Limit), StringComparison.Ordinal);
     }
 
     [GeneratedRegex("""from '(?<path>\.[^']+)'|(?:href|src)="(?<path>\./_/[^"]+)"|(?<path>/_/console/settings\.json)""")]

@@ -12,16 +12,17 @@ import { empty, filteredTable, heading, named } from '../ui/layout.js';
 
 export const nameField = () => field('Name', 'name', { required: true, hint: 'Letters, digits and _ + = , . @ -' });
 
-export async function holdersView(kind, about) {
+/** `richDialog` replaces the form that asks only for a name. It gets the function to call with the new name. */
+export async function holdersView(kind, about, richDialog) {
   const view = kind.toLowerCase();
   const nameOf = holder => holder[`${kind}Name`];
   const [holders, no] = await Promise.all([
     iamList(`List${kind}s`, `${kind}s`), refusals([`iam:Create${kind}`, `iam:Get${kind}`], iamArn(`${view}/`), true),
   ]);
   const opens = !no(`iam:Get${kind}`);
-  const add = () => formDialog(`New ${view}`, nameField(), {
-    action: `Add ${view}`, work: ({ name }) => iam(`Create${kind}`, { [`${kind}Name`]: name }),
-    done: (_, { name }) => (opens ? go(view, name) : dispatchEvent(new Event('reload'))),
+  const added = name => (opens ? go(view, name) : dispatchEvent(new Event('reload')));
+  const add = richDialog ? () => richDialog(added) : () => formDialog(`New ${view}`, nameField(), {
+    action: `Add ${view}`, work: ({ name }) => iam(`Create${kind}`, { [`${kind}Name`]: name }), done: (_, { name }) => added(name),
   });
   return [
     heading(`${kind}s`, { about, actions: addButton(`New ${view}`, add, no(`iam:Create${kind}`)) }),

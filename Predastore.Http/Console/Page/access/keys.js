@@ -18,18 +18,7 @@ export async function keysCard(UserName, arn, done) {
 
   async function make() {
     const made = await iam('CreateAccessKey', { UserName });
-    const [id, secret] = [of(made, 'AccessKeyId'), of(made, 'SecretAccessKey')];
-    const { endpoint, region, hasCa } = session;
-    dialog('New access key', [
-      notice('warn', 'bad', 'Copy the secret now. It cannot be shown again.'),
-      el('div.pair', {}, copyField('Access key', id), copyField('Secret key', secret), copyField('Endpoint', endpoint), copyField('Region', region)),
-      hasCa && el('p', {}, 'Clients must trust the CA of this cluster: ',
-        el('a.link', { href: './_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
-      copyField('Shell environment', [
-        `export AWS_ACCESS_KEY_ID=${id}`, `export AWS_SECRET_ACCESS_KEY=${secret}`, `export AWS_ENDPOINT_URL=${endpoint}`,
-        `export AWS_DEFAULT_REGION=${region}`, ...(hasCa ? ['export AWS_CA_BUNDLE="$PWD/predastore-ca.pem"'] : []),
-      ].join('\n')),
-    ], { kind: 'wide', onclose: done });
+    newKeyDialog(UserName, of(made, 'AccessKeyId'), of(made, 'SecretAccessKey'), done);
   }
 
   function actionsOf({ AccessKeyId, Status }) {
@@ -49,4 +38,19 @@ export async function keysCard(UserName, arn, done) {
     ['Created', key => time(key.CreateDate), 'extra.soft'],
     ['Actions', actionsOf, 'actions'],
   ], await keysOf(UserName), empty('key', 'No keys', 'Programs need a key to send requests.'))));
+}
+
+export function newKeyDialog(name, id, secret, done) {
+  const { endpoint, region, hasCa } = session;
+  dialog('New access key', [
+    notice('warn', 'bad', 'Copy the secret now. It cannot be shown again.'),
+    el('div.pair', {}, copyField('Access key', id), copyField('Secret key', secret), copyField('Endpoint', endpoint), copyField('Region', region)),
+    !name.includes(':') && el('p', {}, 'In this console, the name ', el('strong', {}, name), ' works in place of the access key.'),
+    hasCa && el('p', {}, 'Clients must trust the CA of this cluster: ',
+      el('a.link', { href: './_/console/ca.pem', download: 'predastore-ca.pem' }, 'download its CA file'), '.'),
+    copyField('Shell environment', [
+      `export AWS_ACCESS_KEY_ID=${id}`, `export AWS_SECRET_ACCESS_KEY=${secret}`, `export AWS_ENDPOINT_URL=${endpoint}`,
+      `export AWS_DEFAULT_REGION=${region}`, ...(hasCa ? ['export AWS_CA_BUNDLE="$PWD/predastore-ca.pem"'] : []),
+    ].join('\n')),
+  ], { kind: 'wide', onclose: done });
 }

@@ -13,7 +13,7 @@ const SIDES = {
 };
 
 const namesOf = async (action, kind, who) => (await iamList(action, `${kind}s`, who)).map(one => one[`${kind}Name`]);
-const partnersOf = ({ kind, who }) => namesOf(SIDES[kind].listing, SIDES[kind].other, who);
+export const partnersOf = ({ kind, who }) => namesOf(SIDES[kind].listing, SIDES[kind].other, who);
 const change = (action, { kind, who }, name) => iam(action, { ...who, [`${SIDES[kind].other}Name`]: name });
 
 export async function endMemberships(holder) {

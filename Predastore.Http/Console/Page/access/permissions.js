@@ -1,11 +1,14 @@
 // The policies of one user or group.
 import { iam, iamList } from '../api/iam.js';
+import { iamArn, refusals } from '../api/rights.js';
 import { listBuckets } from '../api/s3.js';
 import { of } from '../api/xml.js';
 import { button, field, iconButton } from '../ui/controls.js';
 import { confirmDialog, formDialog } from '../ui/dialogs.js';
-import { badge, card, empty, guarded, named, table } from '../ui/layout.js';
+import { href } from '../ui/dom.js';
+import { badge, card, empty, guarded, locked, named, table } from '../ui/layout.js';
 import { nameField, policiesOf } from './holders.js';
+import { partnersOf } from './members.js';
 import { bucketStatements, EXAMPLE, policyEditor, policyText } from './policytext.js';
 
 const NAME_LENGTH_MAX = 120;
@@ -54,11 +57,30 @@ export async function permissionsCard(holder, done) {
   const actions = [button('Allow a bucket', allow, needs('Put')), button('Attach policy', attach, needs('Attach')), button('Write policy', write, needs('Put'))];
   const hidden = no(`iam:List${kind}Policies`, `iam:ListAttached${kind}Policies`);
   return card('Permissions', actions, await guarded(hidden, async () => {
-    const [attached, inline] = await policiesOf(holder);
-    return table('Policies', [
-      ['Policy', policy => named('shield', policy.PolicyName)],
-      ['Kind', policy => badge(policy.PolicyArn ? 'attached' : `only this ${kind.toLowerCase()}`), 'extra'],
-      ['Actions', actionsOf, 'actions'],
-    ], [...attached, ...inline.map(PolicyName => ({ PolicyName }))], empty('shield', 'No policies'));
+    const [own, ofGroups] = await Promise.all([rowsOf(holder), kind === 'User' ? groupRowsOf(holder) : []]);
+    return [
+      table('Policies', [
+        ['Policy', ({ PolicyName, group }) => named('shield', PolicyName, group && href('group', group))],
+        ['Kind', ({ PolicyArn, group }) => badge(group ? `from group ${group}` : PolicyArn ? 'attached' : `only this ${kind.toLowerCase()}`, 'plain.wraps')],
+        ['Actions', policy => !policy.group && actionsOf(policy), 'actions'],
+      ], [...own, ...ofGroups ?? []], empty('shield', 'No policies')),
+      !ofGroups && locked('Your key may not read the policies of groups, so this user may have more.'),
+    ];
   }));
+}
+
+async function rowsOf(holder) {
+  const [attached, inline] = await policiesOf(holder);
+  return [...attached, ...inline.map(PolicyName => ({ PolicyName }))];
+}
+
+// Null if the key may not read them.
+async function groupRowsOf(user) {
+  const needed = ['iam:ListGroupPolicies', 'iam:ListAttachedGroupPolicies'];
+  if (user.no('iam:ListGroupsForUser') || (await refusals(needed, iamArn('group/'), true))(...needed)) return null;
+  // A group of the directory does not exist in the store until it has a policy.
+  const ofGroup = group => rowsOf({ kind: 'Group', who: { GroupName: group } })
+    .then(rows => rows.map(row => ({ ...row, group })), error => (error.status === 404 ? [] : Promise.reject(error)));
+  return partnersOf(user).then(groups => Promise.all(groups.map(ofGroup)))
+    .then(rows => rows.flat(), error => (error.status === 403 ? null : Promise.reject(error)));
 }

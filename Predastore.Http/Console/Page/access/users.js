@@ -1,7 +1,7 @@
 // The list of users, and one user.
 import { session } from '../api/client.js';
 import { iam } from '../api/iam.js';
-import { mayOpen } from '../api/routes.js';
+import { may, mayOpen } from '../api/routes.js';
 import { button } from '../ui/controls.js';
 import { confirmDialog } from '../ui/dialogs.js';
 import { el, go, href } from '../ui/dom.js';
@@ -9,9 +9,11 @@ import { heading } from '../ui/layout.js';
 import { deleteHolder, holdersView, isOfDirectory, readHolder, whyNotDeletable } from './holders.js';
 import { keysCard, keysOf } from './keys.js';
 import { endMemberships, membersCard } from './members.js';
+import { newUserDialog } from './newuser.js';
 import { permissionsCard } from './permissions.js';
+import { effectiveCard } from './review.js';
 
-export const usersView = () => holdersView('User', 'A new user has no permissions until you attach a policy.');
+export const usersView = () => holdersView('User', 'A new user has no permissions until you attach a policy.', may('identity AddUser') && newUserDialog);
 
 export async function userView(page, name) {
   const user = await readHolder('User', name);
@@ -29,6 +31,7 @@ export async function userView(page, name) {
     button('Delete user', remove, { kind: 'risky', refused })];
   return Promise.all([
     heading(name, { parent: ['Users', href('users')], about: user.arn, actions }),
+    may('access/user') && effectiveCard(page, name),
     keysCard(name, user.arn, page.reload), permissionsCard(user, page.reload), membersCard(user, page.reload),
   ]);
 }

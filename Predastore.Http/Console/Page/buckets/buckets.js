@@ -15,15 +15,15 @@ import { empty, filteredTable, guarded, heading, named } from '../ui/layout.js';
 import { hasSettings } from './access.js';
 import { accessCells } from './exposure.js';
 
-export async function bucketsView() {
+export async function bucketsView(page) {
   const [no, list, deleted] = await Promise.all([
-    refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', bucketTable), deletedNotice(),
+    refusals(['s3:CreateBucket'], s3Arn(''), true), guarded('', () => bucketTable(page.signal)), deletedNotice(),
   ]);
   const actions = [button('Open by name', openByName), addButton('New bucket', newBucket, no('s3:CreateBucket'))];
   return [heading('Buckets', { about: 'The buckets of your account that your key may use.', actions }), deleted, list];
 }
 
-async function bucketTable() {
+async function bucketTable(signal) {
   // The list is of use without the figures, and the page Usage shows why they are missing.
   const [buckets, usage] = await Promise.all([
     listBuckets().catch(error => (error.code === 'AccessDenied' ? null : Promise.reject(error))),
@@ -31,7 +31,7 @@ async function bucketTable() {
   ]);
   if (!buckets) return el('div.card', {}, empty('lock', 'Your key may not list any bucket', 'Ask an administrator for access.'));
   const showsSettings = await hasSettings();
-  const accessOf = accessCells();
+  const accessOf = accessCells(signal);
   const rows = new Map(usage ? usage.buckets.map(row => [row.name, row]) : []);
   const figure = show => ({ name }) => rows.has(name) && show(rows.get(name));
   return filteredTable('Buckets', [

@@ -1,8 +1,9 @@
 // What the pages of one bucket have in common.
 import { readAlias, seesHistory } from '../api/rewind.js';
 import { refusals, s3Arn } from '../api/rights.js';
+import { mayOpen } from '../api/routes.js';
 import { iconButton, searchBox } from '../ui/controls.js';
-import { el, fill, href } from '../ui/dom.js';
+import { el, fill, go, href } from '../ui/dom.js';
 import { badge, heading } from '../ui/layout.js';
 import { LongList } from '../ui/longlist.js';
 import { hasSettings, publicAmong } from './access.js';
@@ -23,6 +24,7 @@ export async function bucketHeading(view, bucket, folder, actions) {
       (!no('s3:ListBucket') || view === 'objects') && tab('objects', 'Objects', folder),
       (!no('s3:ListBucketVersions') || view === 'versions') && tab('versions', 'Versions', folder),
       showsRewind && tab('rewind', 'Rewind', folder), showsHistory && tab('undelete', 'Deleted objects', folder),
+      mayOpen('who') && tab('who', 'Access'),
       (showsSettings || view === 'settings') && tab('settings', 'Settings')),
   ];
 }
@@ -43,12 +45,15 @@ export async function listCard(view, bucket, folder, text, optionsOf, ...more) {
   const search = searchBox('Search by prefix', text, typed => {
     text = typed;
     history.replaceState(null, '', linkTo(folder, text));
+    inside.href = href('search', bucket, folder, text);
     refresh();
   });
+  const inside = el('a.button', { href: href('search', bucket, folder, text), hidden: view !== 'objects' }, 'Search inside names');
+  search.addEventListener('keydown', ({ key, target }) => key === 'Enter' && !inside.hidden && go('search', bucket, folder, target.value));
   const parts = folder.split('/').slice(0, -1);
   const path = el('nav.path.grow', { ariaLabel: 'Path' }, el('a', { href: linkTo() }, bucket), parts.map((part, at) => [
     el('span', { ariaHidden: true }, '/'),
     el('a', { href: linkTo(parts.slice(0, at + 1).join('/') + '/') }, part || '(no name)'),
   ]));
-  return { element: el('div.card.browser', {}, el('div.top', {}, path, search, iconButton('refresh', 'Refresh', refresh)), holder), refresh };
+  return { element: el('div.card.browser', {}, el('div.top', {}, path, search, inside, iconButton('refresh', 'Refresh', refresh)), holder), refresh };
 }

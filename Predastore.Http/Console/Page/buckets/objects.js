@@ -55,7 +55,8 @@ export async function objectsView(page, bucket, place = '', text = '') {
     chosen.clear();
     const ifEmpty = el('div', {}, prefix === folder
       ? empty('folder', 'No objects', !no('s3:PutObject') && 'Drop files or folders here to upload them.')
-      : empty('search', 'No name has this prefix', 'The search is case-sensitive.'));
+      : empty('search', 'No name has this prefix', el('a.link', { href: href('search', bucket, folder, prefix.slice(folder.length)) },
+        'Search for it inside names, in any case and in all folders')));
     async function load(after) {
       const part = order ? { items: await content.whole(prefix, order) } : await content.page(prefix, after);
       // The list must also work without rewind, as during an upgrade.

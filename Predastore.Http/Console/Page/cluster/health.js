@@ -1,21 +1,15 @@
 // Nodes, disks, space and healing.
-import { send } from '../api/client.js';
 import { standbyText } from '../safety/checks.js';
 import { meter, ring as ringChart } from '../ui/charts.js';
 import { el } from '../ui/dom.js';
 import { count, number, size, sum, time } from '../ui/format.js';
 import { badge, card, facts, heading, live, named, table, tile } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
+import { readStatus } from './banner.js';
 import { moveCards } from './moves.js';
+import { headlineOf, problemsCard } from './problems.js';
 
 const REFRESH_MS = 3000;
-const HEALTH = {
-  ok: ['good', 'The cluster is healthy', 'All nodes and disks are online.'],
-  warning: ['warn', 'Something needs attention', 'The nodes and disks of this cluster are online.'],
-  degraded: ['warn', 'The cluster is degraded', 'A node or disk is offline, or healing is not finished. The cluster can survive another failure.'],
-  critical: ['bad', 'The state is critical', 'All requests are served, but one more failure may cause an outage.'],
-  down: ['bad', 'The cluster is down', 'Some or all requests fail.'],
-};
 const TONES = { up: 'good', ok: 'good', removed: 'plain', joining: 'warn', stopping: 'warn', maintenance: 'warn', low: 'warn', healing: 'warn', draining: 'warn' };
 const state = word => badge(word, TONES[word] ?? 'bad');
 const nodeName = (status, number) => status.nodes.find(({ node }) => node === number)?.name ?? `node ${number}`;
@@ -23,20 +17,19 @@ const nodeName = (status, number) => status.nodes.find(({ node }) => node === nu
 export async function healthView(page) {
   let status;
   const { pause, content } = await live(page, REFRESH_MS, async () => {
-    status = (await send('GET', '/_/status', { signal: page.signal })).json();
+    status = await readStatus(page.signal);
     const moves = status.raft.leader ? await moveCards(page.signal) : [];
-    return [verdict(status), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
+    return [verdict(status), problemsCard(status), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
       healing(status)];
   });
   return [heading('Health', { about: `Cluster ${status.cluster}, as ${nodeName(status, status.answeredBy)} sees it.`, actions: pause }), content];
 }
 
-function verdict({ health, warnings, replication }) {
-  const [tone, title, about] = HEALTH[health];
-  const standby = standbyText(replication?.site);
+function verdict(status) {
+  const { tone, title, about } = headlineOf(status);
+  const standby = standbyText(status.replication?.site);
   return notice(tone, tone === 'good' ? 'good' : 'bad', el('p', {}, el('strong', {}, title), '. ', about),
-    standby && el('p', {}, el('strong', {}, standby)),
-    warnings.length > 0 && el('ul', {}, warnings.map(warning => el('li', {}, warning))));
+    standby && el('p', {}, el('strong', {}, standby)));
 }
 
 function tiles(status) {

@@ -10,7 +10,7 @@ import { count, moment, size, span, time } from '../ui/format.js';
 /** @typedef {{ levels: { hosts: number }[], hosts: number, hostsSpared: number, disksSpared: ?number }} Redundancy */
 /** @typedef {{ voters: number, disksSpared: number, hostsSpared: number }} Raft */
 /**
- * @typedef {{ health: string, ring: { parity: number }, raft: Raft, redundancy: ?Redundancy,
+ * @typedef {{ health: string, ring: { parity: number }, raft: Raft, redundancy: ?Redundancy, problems?: ?{ message: string }[],
  *   storages: { id: number, fileSystem: ?string, state: string, unused: boolean }[], startedAs?: string }} Status
  */
 
@@ -34,9 +34,10 @@ const namesOf = buckets => buckets.slice(0, NAMES_SHOWN).map(bucket => bucket.na
   + (buckets.length > NAMES_SHOWN ? ` and ${buckets.length - NAMES_SHOWN} more` : '');
 
 /** @param {Status} status */
-export function redundancyCheck({ health, ring, raft, redundancy, storages, startedAs = '' }) {
+export function redundancyCheck({ health, problems, ring, raft, redundancy, storages, startedAs = '' }) {
   if (health !== 'ok' && health !== 'warning') {
-    return check(health === 'degraded' ? 'warn' : 'bad', health, 'A node or disk is offline or full, or healing is not finished.',
+    return check(health === 'degraded' ? 'warn' : 'bad', health,
+      problems?.[0]?.message ?? 'A node or disk is offline or full, or healing is not finished.',
       'Fix the problems that the Health page lists.');
   }
   if (!redundancy) {

@@ -1,11 +1,21 @@
 // Settings that connect a bucket to browsers and to other programs. document.js explains the members.
+import { session } from '../api/client.js';
 import { addAt, all, of, prune, setAt } from '../api/xml.js';
 
 const list = (label, path, more) => ({ label, path, isList: true, ...more });
 const EVENTS = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*', 's3:ObjectTagging:*', 's3:ObjectAcl:Put', 's3:LifecycleExpiration:*', 's3:LifecycleTransition'];
 
 export const cors = {
-  title: 'CORS', about: 'Controls which web origins may access the bucket.', none: 'No page of another origin can read from it.',
+  title: 'CORS', about: 'Controls which web origins may access the bucket.',
+  // Without rules, the node's setting cors_origins decides. An older node does not tell it.
+  get none() {
+    const origins = session.corsOrigins;
+    if (!origins) return 'No rules, so the setting cors_origins of the server decides.';
+    if (origins.length === 0) return 'No rules, so browsers let no script of another origin read its responses.';
+    return `No rules, so pages of ${origins.includes('*') ? 'every origin' : origins.join(', ')} may use it, with a key, a shared link or `
+      + 'public access. A rule, or the setting cors_origins of the server, changes that.';
+  },
+  state: root => (root.children.length > 0 ? 'on' : 'server default'),
   query: 'cors', root: 'CORSConfiguration', right: 'BucketCORS', rule: 'CORSRule', noun: 'rule', removal: 'delete',
   fields: [
     list('Origins', 'AllowedOrigin', { required: true, placeholder: 'https://app.example.com', hint: 'Separate several values with commas.' }),

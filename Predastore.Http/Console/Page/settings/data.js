@@ -41,11 +41,11 @@ export const lifecycle = {
 export const encryption = {
   title: 'Encryption', about: 'The cluster encrypts every object. SSE-KMS adds a second layer of encryption.', none: 'New objects are encrypted only with the keys of the cluster.',
   query: 'encryption', root: 'ServerSideEncryptionConfiguration', right: 'EncryptionConfiguration', removal: 'delete',
-  isOn: root => /aws:kms|SSE-C/.test(root.textContent), quiet: 'BucketKeyEnabled, EncryptionType',
+  isOn: () => true, state: root => (/aws:kms/.test(root.textContent) ? 'on, with SSE-KMS' : 'always on'), quiet: 'BucketKeyEnabled, EncryptionType',
   fields: [
     {
       label: 'Default encryption', path: 'Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm',
-      choices: [['AES256', 'None (SSE-S3)'], ['aws:kms', 'A key from the built-in KMS or Vault (SSE-KMS)']],
+      choices: [['AES256', 'The keys of the cluster (SSE-S3)'], ['aws:kms', 'A key from the built-in KMS or Vault (SSE-KMS)']],
     },
     { label: 'Key name', path: 'Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID', hint: 'Only for SSE-KMS. Without a name it is aws/s3.' },
     {

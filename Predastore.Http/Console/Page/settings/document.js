@@ -7,6 +7,7 @@
 //   removalRight         the action of a removal, if it has its own
 //   hasMore, alike       the document can say more than the fields, or have rules at other paths; the user edits these as XML
 //   isOn                 says whether a document has an effect, if it can have elements and none
+//   state                names its state in place of "on" and "off", for a setting whose absence does not turn anything off
 //   finish               adds what the server needs and the user does not type
 import { send } from '../api/client.js';
 import { pathOf, sendDocument } from '../api/s3.js';
@@ -24,7 +25,7 @@ export async function settingCard({ title, about }, refused, draw) {
   if (refused) return null;
   const content = el('div.values');
   const state = el('span');
-  const mark = isOn => fill(state, isOn ? badge('on', 'good') : badge('off'));
+  const mark = (isOn, word) => fill(state, isOn ? badge(word ?? 'on', 'good') : badge(word ?? 'off'));
   const redraw = async () => fill(content, await guarded('', () => draw(changed, mark)));
   const changed = () => redraw().then(() => say(`${title}: saved.`));
   await redraw();
@@ -57,7 +58,7 @@ export const documentCard = (bucket, setting, no) => settingCard(setting, no(`s3
   const write = text => writeSetting(bucket, setting.query, before, text);
   const clear = () => write(removal === 'delete' ? null : nothing);
   const current = copy();
-  mark(setting.isOn?.(current) ?? current.children.length > 0);
+  mark(setting.isOn?.(current) ?? current.children.length > 0, setting.state?.(current));
 
   const edit = (heading, find) => formDialog(heading, controlsOf(fields, find(copy())), {
     done,

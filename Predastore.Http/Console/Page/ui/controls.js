@@ -64,15 +64,22 @@ export function searchBox(label, value, search) {
 export function copyField(label, value) {
   const lines = value.split('\n').length;
   const shown = field(label, '', { value, readOnly: true, onfocus: event => event.target.select(), ...(lines > 1 && { tag: 'textarea', rows: lines, wrap: 'off' }) });
-  async function copy() {
-    shown.querySelector('[readonly]').select();
-    // A page on plain HTTP has no clipboard, but may copy what is selected.
-    if (navigator.clipboard) await navigator.clipboard.writeText(value);
-    else if (!document.execCommand('copy')) throw new Error('The browser did not copy. The text is selected: press Ctrl+C.');
-    say('Copied.');
-  }
   return el('div.copy', {}, shown,
-    button('Copy', copy, { picture: 'copy', ariaLabel: `Copy the ${label.toLowerCase()}` }));
+    button('Copy', () => copy(value, () => shown.querySelector('[readonly]').select()), { picture: 'copy', ariaLabel: `Copy the ${label.toLowerCase()}` }));
+}
+
+/** Copies the text as it is shown, so that a control character in a name does not reach a terminal. */
+export function copyCommand(command) {
+  const shown = el('pre.command.grow', {}, command);
+  return el('div.row', {}, shown, iconButton('copy', `Copy ${command}`, () => copy(shown.textContent, () => getSelection().selectAllChildren(shown))));
+}
+
+async function copy(text, select) {
+  select();
+  // A page on plain HTTP has no clipboard, but may copy what is selected.
+  if (navigator.clipboard) await navigator.clipboard.writeText(text);
+  else if (!document.execCommand('copy')) throw new Error('The browser did not copy. The text is selected: press Ctrl+C.');
+  say('Copied.');
 }
 
 const option = choice => (Array.isArray(choice)
