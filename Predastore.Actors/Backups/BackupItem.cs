@@ -23,6 +23,9 @@ public sealed record BackupItem(DataRow Row, BucketRow Bucket)
 
     internal const int PieceFragments = 32;
 
+    /// <summary>True if an administrator has accepted its loss. A backup that lacks it is still complete.</summary>
+    public bool IsGivenUp { get; init; }
+
     /// <summary>The number of its pieces.</summary>
     public int Pieces => (int)((FragmentLayout.FragmentCount(Layout.ShardBytes) + PieceFragments - 1) / PieceFragments);
 

@@ -28,10 +28,12 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     private const uint PageRows = 500;
 
     private readonly List<string> _problems = [];
+    private readonly HashSet<string> _badHashes = [];
     private readonly HashSet<uint> _silent = [];
     private readonly HashSet<ulong> _buckets = [];
     private uint _next;
-    private long _rows, _named, _present, _missing, _wrong, _unreachable, _narrow, _crowded;
+    private long _rows, _named, _present, _missing, _wrong, _unreachable, _narrow, _crowded, _lost, _givenUp;
+    private Dictionary<ByteString, HealRow> _heals = [];
 
     /// <summary>A count that may stop does so once it has this many rows.</summary>
     public long RowsOfStep { get; init; } = 10_000;
@@ -67,6 +69,9 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             HealBacklog = (long)backlog.HealBacklog,
             GarbageBacklog = (long)backlog.GarbageBacklog,
             Disks = disks,
+            Lost = _lost,
+            GivenUp = _givenUp,
+            Hashes = [.. _badHashes],
             Problems = _problems,
         };
     }
@@ -78,12 +83,20 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     private async Task WalkRowsAsync(uint partition, CancellationToken cancel)
     {
         var rows = new Query { WalkData = new WalkData { Partition = partition, Limit = PageRows } };
+        var heals = new Query { WalkHeals = new WalkHeals { Partition = partition, Limit = PageRows } };
         await foreach (QueryResult page in rows.PagesAsync(next => QueryAsync(next, cancel)).ConfigureAwait(false))
         {
+            // Each heal row has a data row, so a page of the same length covers those of this page.
+            _heals = page.DataRows.Count == 0 ? []
+                : (await QueryAsync(heals, cancel).ConfigureAwait(false)).Heals.ToDictionary(heal => heal.DataId);
+            heals.WalkHeals.After = page.NextCursor;
             _rows += page.DataRows.Count;
-            _narrow += page.DataRows.Count(row => !row.Copies && row.Placement.Count < cluster.Geometry.Total);
-            _crowded += page.DataRows.Count(row => cluster.Spread.IsCrowded(row.Placement));
-            var named = page.DataRows.SelectMany(row => row.Placement.Select((storageId, shard) => (Storage: storageId, Row: row, Shard: shard)));
+            _lost += page.DataRows.Count(row => _heals.GetValueOrDefault(row.DataId) is { IsLost: true, GivenUp: false });
+            DataRow[] expected = [.. page.DataRows.Where(row => _heals.GetValueOrDefault(row.DataId) is not { GivenUp: true })];
+            _givenUp += page.DataRows.Count - expected.Length;
+            _narrow += expected.Count(row => !row.Copies && row.Placement.Count < cluster.Geometry.Total);
+            _crowded += expected.Count(row => cluster.Spread.IsCrowded(row.Placement));
+            var named = expected.SelectMany(row => row.Placement.Select((storageId, shard) => (Storage: storageId, Row: row, Shard: shard)));
             foreach (var disk in named.GroupBy(item => item.Storage))
                 foreach (var batch in disk.Chunk(ProtocolLimits.BatchMax))
                     await LookUpAsync(disk.Key, [.. batch.Select(item => (item.Row, item.Shard))], cancel).ConfigureAwait(false);
@@ -132,7 +145,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         if (found is not { } there)
         {
             _missing++;
-            Tell($"Shard {shard} of {Name(row)} is missing on disk "
+            Tell(row, $"Shard {shard} of {Name(row)} is missing on disk "
                 + $"{storageId}{(row.Missing.Contains((uint)shard) ? ", as its metadata record says" : "")}.");
             return;
         }
@@ -141,6 +154,15 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         bool right = there.K == row.DataShards && there.M == row.ParityShards
             && there.Length == FragmentLayout.SealedBytes(layout.ShardBytes)
             && there.Digest == Digests.ToNumber(row.Digests[shard].Span);
+
+        // The index of a disk does not know what a scrub or a read has found in the shard.
+        if (right && !row.Missing.Contains((uint)shard) && _heals.GetValueOrDefault(row.DataId)?.Shards.Contains((uint)shard) == true)
+        {
+            _wrong++;
+            Tell(row, $"Shard {shard} of {Name(row)} on disk {storageId} could not be read, and is not healed.");
+            return;
+        }
+
         if (right)
         {
             _present++;
@@ -148,7 +170,7 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
         }
 
         _wrong++;
-        Tell($"Shard {shard} of {Name(row)} on disk {storageId} differs from its metadata record: "
+        Tell(row, $"Shard {shard} of {Name(row)} on disk {storageId} differs from its metadata record: "
             + $"it has {there.Length} bytes of RS({there.K},{there.M}).");
     }
 
@@ -217,6 +239,13 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
 
             count.Last = rows[i].Key;
         }
+    }
+
+    private void Tell(DataRow row, string problem)
+    {
+        if (_problems.Count < ProblemsMax)
+            _badHashes.Add(Name(row));
+        Tell(problem);
     }
 
     private void Tell(string problem)

@@ -30,7 +30,7 @@ public sealed record CensusResult
     /// <summary>Referenced shards that are not in the index of their disk.</summary>
     public required long Missing { get; init; }
 
-    /// <summary>Referenced shards that exist but do not match their record.</summary>
+    /// <summary>Referenced shards that exist but do not match their record, or that a scrub or a read has found corrupted.</summary>
     public required long Wrong { get; init; }
 
     /// <summary>Referenced shards whose disk did not respond.</summary>
@@ -41,6 +41,12 @@ public sealed record CensusResult
 
     /// <summary>Records with more shards in one zone, host or node than the ring allows.</summary>
     public long Crowded { get; init; }
+
+    /// <summary>Records that are known to be lost.</summary>
+    public long Lost { get; init; }
+
+    /// <summary>Lost records that were given up, and that a lock keeps. Their shards are not checked.</summary>
+    public long GivenUp { get; init; }
 
     /// <summary>Objects in the heal queue.</summary>
     public required long HealBacklog { get; init; }
@@ -53,6 +59,9 @@ public sealed record CensusResult
 
     /// <summary>The first problems, one sentence each.</summary>
     public required IReadOnlyList<string> Problems { get; init; }
+
+    /// <summary>The hashes in the problems about missing and wrong shards. <c>damage/list</c> finds their objects.</summary>
+    public IReadOnlyList<string>? Hashes { get; init; }
 
     /// <summary>True if every shard of every record is present.</summary>
     public bool Complete => Missing == 0 && Wrong == 0 && Unreachable == 0 && Disks.All(disk => disk.Error is null);
@@ -73,6 +82,9 @@ public sealed record CensusResult
         Unreachable = Unreachable + more.Unreachable,
         Narrow = Narrow + more.Narrow,
         Crowded = Crowded + more.Crowded,
+        Lost = Lost + more.Lost,
+        GivenUp = GivenUp + more.GivenUp,
+        Hashes = [.. (Hashes ?? []).Union(more.Hashes ?? []).Take(Census.ProblemsMax)],
         Disks = [.. Disks.Concat(more.Disks).GroupBy(disk => disk.Storage, (_, parts) => parts.Aggregate((a, b) => new CensusOfDisk(
             a.Storage, a.Listed + b.Listed, a.Named + b.Named, a.Duplicates + b.Duplicates, a.Undecided + b.Undecided,
             a.Garbage + b.Garbage, a.Orphans + b.Orphans, a.Error ?? b.Error)))],

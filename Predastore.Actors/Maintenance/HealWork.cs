@@ -46,6 +46,7 @@ internal sealed class HealWork(MaintenanceParts parts, RowKeeper keeper, Rewrite
         while (true)
         {
             var walk = new WalkHeals { Partition = partition, Limit = PagesOfBatch * parts.Settings.PageRows, ShardsMin = shardsMin };
+            walk.Lost = false;
             walk.After = _after.GetValueOrDefault((partition, shardsMin), ByteString.Empty);
             QueryResult page = await parts.QueryAsync(new Query { WalkHeals = walk }, cancel).ConfigureAwait(false);
             IReadOnlyList<HealRow> due = _postponed.Due(page.Heals);

@@ -89,4 +89,15 @@ internal static partial class Log
     [LoggerMessage(25, LogLevel.Information,
         "Write session {Session} of node {Node} was idle for {Time}: closing it returned {Code}")]
     public static partial void SessionSilent(ILogger log, uint session, uint node, TimeSpan time, ResultCode code);
+
+    [LoggerMessage(26, LogLevel.Warning,
+        "Data {ObjectHash} in bucket {Bucket} is lost, because {Bad} of its {Shards} shards are missing or corrupted")]
+    public static partial void DataLost(ILogger log, string objectHash, string bucket, int bad, int shards);
+
+    [LoggerMessage(27, LogLevel.Information, "Data {ObjectHash} in bucket {Bucket} was lost, and is readable again")]
+    public static partial void DataFound(ILogger log, string objectHash, string bucket);
+
+    [LoggerMessage(28, LogLevel.Error,
+        "Object {Bucket}/{Key} is lost (version '{VersionId}', data {ObjectHash}). 's3d admin damage list' shows all lost objects")]
+    public static partial void ObjectLost(ILogger log, string bucket, string key, string versionId, string objectHash);
 }

@@ -14,6 +14,7 @@ internal sealed class PartitionWork : IPartitionWork
 {
     private readonly MaintenanceParts _parts;
     private readonly HealWork _heal;
+    private readonly LossRecheck _losses;
     private readonly DiskHealWork _disks;
     private readonly RebalanceWork _rebalance;
     private readonly ConversionWork _conversion;
@@ -30,6 +31,7 @@ internal sealed class PartitionWork : IPartitionWork
         _log = log;
         var keeper = new RowKeeper(parts, log);
         _heal = new HealWork(parts, keeper, rewrite);
+        _losses = new LossRecheck(parts, new LossCheck(parts, log));
         _disks = new DiskHealWork(parts, keeper, log);
         _rebalance = new RebalanceWork(parts, keeper, rewrite);
         _conversion = new ConversionWork(parts, rewrite);
@@ -62,6 +64,7 @@ internal sealed class PartitionWork : IPartitionWork
             more |= await _disks.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             _news.Look();
             more |= await _rebalance.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
+            more = more || await _losses.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             more = more || await _conversion.RunAsync((uint)partition, cancellation).ConfigureAwait(false);
             // Newer metadata may still name what this one has deleted or rewritten.
             more |= !_parts.Cluster.Require().Holds.PausesDeletions && _parts.Metadata.News is not { HasGarbage: false }
@@ -89,7 +92,7 @@ internal sealed class PartitionWork : IPartitionWork
 
     /// <inheritdoc/>
     public bool IsSettled(int partition) => _settledAt.TryGetValue(partition, out ClusterView? cluster)
-        && ReferenceEquals(cluster, _parts.Cluster.Current) && IsHealthy(cluster);
+        && ReferenceEquals(cluster, _parts.Cluster.Current) && IsHealthy(cluster) && !_losses.IsDue((uint)partition);
 
     /// <inheritdoc/>
     public void HandOver(int partition)

@@ -34,8 +34,7 @@ internal sealed partial class RowKeeper
             int copied = puts.Count;
             if (rebuild.Count > 0)
             {
-                IReadOnlyList<ShardOutcome> outcomes = await _rebuilder.RebuildAsync(row, bucket, rebuild, cancel)
-                    .ConfigureAwait(false);
+                IReadOnlyList<ShardOutcome> outcomes = await RebuildAsync(turn, bucket, rebuild, cancel).ConfigureAwait(false);
                 puts.AddRange(Judge(outcomes, name).Select(outcome => outcome.Put));
             }
 

@@ -24,6 +24,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
     private readonly ShardRebuilder _rebuilder = new(parts);
     private readonly ShardMover _mover = new(parts);
     private readonly ConcurrentDictionary<uint, long> _full = [];
+    private readonly LossCheck _loss = new(parts, log);
     private readonly HealBackoff _backoff = new(parts.Time);
 
     /// <summary>True if a storage id has lately refused a shard for lack of space.</summary>
@@ -46,8 +47,13 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
         if (_backoff.IsPaused(row.DataId))
             return new HealOutcome(row, false);
         HealOutcome? healed = await TryHealAsync(turn, row, bucket, shards, queued, cancel).ConfigureAwait(false);
-        if (healed is not { } result)
+        if (healed is null && shards.Count <= row.ParityShards)
             return new HealOutcome(row, false);
+
+        // Without a disk to write to, no rebuild has shown whether the data can be read.
+        if (healed is null)
+            await _loss.RecordAsync(row, bucket, turn.ReadIndex, wasLost: false, cancel).ConfigureAwait(false);
+        HealOutcome result = healed ?? new HealOutcome(row, false);
         _backoff.Note(row.DataId, result.Done);
         return result;
     }
@@ -63,8 +69,7 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             if (tasks.Count == 0)
                 return null;
             List<(uint StorageId, ShardToDelete[] Shards)> older = await OlderAsync(row, tasks, cancel).ConfigureAwait(false);
-            IReadOnlyList<ShardOutcome> outcomes = await _rebuilder.RebuildAsync(row, bucket, tasks, cancel)
-                .ConfigureAwait(false);
+            IReadOnlyList<ShardOutcome> outcomes = await RebuildAsync(turn, bucket, tasks, cancel).ConfigureAwait(false);
             ShardOutcome[] good = Judge(outcomes, name);
             bool contradicts = outcomes.Any(outcome => outcome.Failure is WrongDigestException);
             if (good.Length == 0)
@@ -90,6 +95,21 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             parts.Progress.Failed();
             Log.NotHealed(log, string.Join(',', shards), name, error.Message);
             return new HealOutcome(row, false);
+        }
+    }
+
+    private async Task<IReadOnlyList<ShardOutcome>> RebuildAsync(
+        RowTurn turn, BucketRow bucket, List<ShardTask> tasks, CancellationToken cancel)
+    {
+        DataRow row = turn.Row!;
+        try
+        {
+            return await _rebuilder.RebuildAsync(row, bucket, tasks, cancel).ConfigureAwait(false);
+        }
+        catch (StoreException error) when (error.Failure == StoreFailure.Damaged || row.Placement.Any(_loss.IsAbandoned))
+        {
+            await _loss.RecordAsync(row, bucket, turn.ReadIndex, wasLost: false, cancel).ConfigureAwait(false);
+            throw;
         }
     }
 

@@ -10,7 +10,6 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
 {
     private readonly TaskCompletionSource _arrived = new(AnswerOptions.Current);
     private HealWrite? _own;
-    private ulong _readAt;
 
     /// <summary>Ends when the row has told the batch its new places, or has none.</summary>
     public Task Arrived => _arrived.Task;
@@ -24,6 +23,9 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
     /// <summary>The row as it stood when the turn began; null if it is gone.</summary>
     public DataRow? Row { get; private set; }
 
+    /// <summary>The log index at which <see cref="Row"/> was read.</summary>
+    public ulong ReadIndex { get; private set; }
+
     private HealWrite Write => batch.Write ?? (_own ??= new HealWrite(parts.Proposer));
 
     /// <summary>
@@ -35,7 +37,7 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
         {
             var query = new Query { GetData = new GetData { DataId = task.DataId } };
             QueryResult now = await parts.QueryAsync(query, cancel).ConfigureAwait(false);
-            (Row, _readAt) = (now.Data, now.ReadIndex);
+            (Row, ReadIndex) = (now.Data, now.ReadIndex);
             return Row is null || await task.Run(this).ConfigureAwait(false);
         }
         finally
@@ -50,7 +52,7 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
     {
         if (batch.Write is null)
             return (await Write.ProposeAsync(new Command { PlaceShards = place }, cancel).ConfigureAwait(false)).Code;
-        Task<ResultCode> answer = batch.Add(place, _readAt);
+        Task<ResultCode> answer = batch.Add(place, ReadIndex);
         Arrive();
         return await answer.ConfigureAwait(false);
     }

@@ -35,9 +35,6 @@ internal sealed class WrongDigestException(string message) : IOException(message
 /// </summary>
 internal sealed class ShardRebuilder(MaintenanceParts parts)
 {
-    // Each read costs a hard disk a seek, so it is long.
-    private const long StepBytes = 512 << 10;
-
     private readonly HedgeDelay _hedge = new(parts.Time);
     private readonly DiskSpeeds _speeds = new(parts.Time);
 
@@ -92,14 +89,14 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
     private async Task CopyAsync(DataReader reader, uint[] from, FragmentSealer sealer, List<Target> targets, CancellationToken cancel)
     {
         StripeLayout layout = reader.Layout;
-        long step = StepBytes / FragmentLayout.BodyBytesMax;
-        byte[] sealedBytes = TransferArrays.Pool.Rent((int)FragmentLayout.SealedBytes(Math.Min(StepBytes, layout.ShardBytes)));
+        byte[] sealedBytes = TransferArrays.Pool.Rent(
+            (int)FragmentLayout.SealedBytes(Math.Min(FragmentWalk.StepBytes, layout.ShardBytes)));
         try
         {
             long count = FragmentLayout.FragmentCount(layout.ShardBytes);
-            for (long first = 0; first < count; first += step)
+            for (var walk = new FragmentWalk(reader); walk.HasMore;)
             {
-                var range = new IndexRange(first, Math.Min(step, count - first));
+                IndexRange range = walk.Next;
                 Target[] alive = [.. targets.Where(target => target.Failure is null)];
                 if (alive.Length == 0)
                     return;
@@ -107,15 +104,16 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
                 // The reader chooses K of the sources, each about as often.
                 IEnumerable<(uint, long)> reads = from.Select(disk => (disk, bytes * layout.Geometry.K / from.Length));
                 await parts.Pace.TakeAsync(reads.Concat(alive.Select(target => (target.Put.StorageId, bytes))), cancel).ConfigureAwait(false);
-                Dictionary<int, ShardRun> runs = await reader.ReadShardsAsync(
-                    alive.ToDictionary(target => (int)target.Put.ShardIndex, _ => range), cancel).ConfigureAwait(false);
+                if (await walk.TryReadAsync(alive.Select(target => (int)target.Put.ShardIndex), cancel).ConfigureAwait(false)
+                    is not { } runs)
+                    continue;
                 try
                 {
                     foreach (Target target in alive)
                     {
                         uint shard = target.Put.ShardIndex;
                         int length = sealer.SealShardRun(
-                            shard, (ulong)first, range.End == count, runs[(int)shard].Slice(range, layout.ShardBytes).Span, sealedBytes);
+                            shard, (ulong)range.First, range.End == count, runs[(int)shard].Slice(range, layout.ShardBytes).Span, sealedBytes);
                         await target.WriteAsync(sealedBytes.AsMemory(0, length), cancel).ConfigureAwait(false);
                     }
                 }

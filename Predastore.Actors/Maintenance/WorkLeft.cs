@@ -25,8 +25,9 @@ public sealed record WorkLeft(string Kind, long Left, double PerSecond)
         MaintenanceReport[] work = [.. nodes.Select(node => node.Maintenance).OfType<MaintenanceReport>()];
         HashSet<uint> lost = [.. work.SelectMany(node => node.LostDisks)];
         long rewrites = Redundancy.OfOtherCodes(cluster).Rows;
-        // The heal queue also has objects that only wait for a rewrite.
-        long queued = cluster.Shapes?.Sum(rows => rows.Rows * rows.Shape.Lacks) ?? (long)cluster.Counters.HealRows;
+        // The heal queue also has objects that only wait for a rewrite, and lost ones.
+        long queued = cluster.Shapes?.Where(rows => rows.Shape.HostsSpared >= 0 || cluster.Counters.Loss is not { LostRows: > 0 })
+            .Sum(rows => rows.Rows * rows.Shape.Lacks) ?? (long)cluster.Counters.HealBacklog;
         long unhealed = Lacking(cluster, nodes)
             .Where(disk => lost.Contains(disk.Key) || cluster.Storages[disk.Key].State == StorageState.StorageHealing)
                 .Sum(disk => disk.Value);

@@ -14,6 +14,7 @@ public sealed partial class Command
         { PutVersion.Merge: true } or { CompleteUpload.Merge: not null } => VersionAudit.Restore,
         { Audit.IsOfAdministrator: true, OpCase: OpOneofCase.PutVersion or OpOneofCase.CompleteUpload } => VersionAudit.Restore,
         { ChangeRewind: { Restore: not null } or { HasAdvance: true } } => VersionAudit.Restore,
+        { ChangeLoss.GiveUp: not null } => VersionAudit.GiveUp,
         _ => null,
     };
 

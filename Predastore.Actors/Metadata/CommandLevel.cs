@@ -41,6 +41,7 @@ public static class CommandLevel
             From(Feature.Moves, command.WrapAnew.Items.Any(item => item.Remote.Length > 0)),
             From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
             Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
+        Op.PutLinkKey when command.PutLinkKey.Restores => Feature.Losses,
         Op.PutLinkKey or Op.RemoveLinkKey => Feature.Links,
         Op.ChangeLink => Of(command.ChangeLink),
         Op.ShareTarget => Feature.TargetClaims,
@@ -78,6 +79,7 @@ public static class CommandLevel
         Op.ChangeCompression when command.ChangeCompression.HasMarkIncompressible => Feature.IncompressibleMarks,
         Op.ChangeCompression => Feature.Compression,
         Op.StageKeys => Feature.StagedKeys,
+        Op.ChangeLoss => Feature.Losses,
         Op.ReplaceData => Highest(Of(command.ReplaceData.Data), From(Feature.Compression, command.ReplaceData.Conversion != 0)),
         Op.RaiseLevel => Highest(
             command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0),

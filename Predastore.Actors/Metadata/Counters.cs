@@ -14,6 +14,9 @@ public sealed partial class Counters
     /// <summary>True if the shape rows hold every data row.</summary>
     public bool HasAllShapes => ShapesCounted == AllCounted;
 
+    /// <summary>The rows of the heal queue that wait for healing, which lost ones do not.</summary>
+    public ulong HealBacklog => HealRows - (Loss is null ? 0 : Loss.LostRows + Loss.GivenUpRows);
+
     /// <summary><see cref="Bytes"/> after compression, and before erasure coding.</summary>
     public ulong StoredBytes => (ulong)Math.Max(0, (long)Bytes - SavedBytes);
 

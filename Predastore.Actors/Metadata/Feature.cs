@@ -341,6 +341,9 @@ public static class Feature
     /// <summary>The result of <see cref="ExpandGarbage"/> says whether the upload has more parts.</summary>
     public const uint RemainingParts = 6;
 
+    /// <summary>The heal queue records which data is lost, and an administrator can give it up.</summary>
+    public const uint Losses = 6;
+
     /// <summary>The shared settings may have <c>[transport]</c>, with which an older node would not start.</summary>
     public const uint SharedTransport = 6;
 }

@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata;
 /// </summary>
 /// <param name="Changes">Changes with commands other than the reports of sessions and bookkeeping.</param>
 /// <param name="Bookkeeping">Changes with boot counts, clock records, rewind ticks and replica comparisons.</param>
-/// <param name="HasHeals">True if the heal queue has rows.</param>
+/// <param name="HasHeals">True if the heal queue has rows that are not lost.</param>
 /// <param name="HasGarbage">True if garbage waits.</param>
 public sealed record MetadataNews(ulong Changes, ulong Bookkeeping, bool HasHeals, bool HasGarbage)
 {
@@ -21,7 +21,7 @@ public sealed record MetadataNews(ulong Changes, ulong Bookkeeping, bool HasHeal
 
     /// <summary>The news after some commands. The epoch is null if they have not written the row of the cluster.</summary>
     internal MetadataNews After(ulong changes, ulong bookkeeping, Counters counters, ulong? ringEpoch)
-        => new(Changes + changes, Bookkeeping + bookkeeping, counters.HealRows > 0, counters.GarbageRows > 0)
+        => new(Changes + changes, Bookkeeping + bookkeeping, counters.HealBacklog > 0, counters.GarbageRows > 0)
         {
             RewindChanges = Changes + changes + (ulong)(counters.Rewind?.Clock?.AgeMs ?? 0),
             RingEpoch = ringEpoch ?? RingEpoch,

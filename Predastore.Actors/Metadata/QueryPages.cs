@@ -57,6 +57,7 @@ public static class QueryPages
             case { GetSite: { Notes: true } site }: site.NotesAfter = page.NextCursor; break;
             case { WalkData: { } scan }: scan.After = page.NextCursor; break;
             case { WalkHeals: { } scan }: scan.After = page.NextCursor; break;
+            case { ListDamage: { } scan }: scan.After = page.NextCursor; break;
             case { WalkGarbage: { } scan }: scan.After = page.NextCursor; break;
             case { WalkUploads: { } scan }: scan.After = page.NextCursor; break;
             case { WalkWrapped: { } scan }: scan.After = page.NextCursor; break;

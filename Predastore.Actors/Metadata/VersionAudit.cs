@@ -12,7 +12,7 @@ public sealed record AuditedVersions(
 /// <summary>Passes on the changes of versions that no request of a client accounts for. Thread-safe.</summary>
 public sealed class VersionAudit
 {
-    internal const string Replication = "replication", Migration = "migration", Restore = "restore";
+    internal const string Replication = "replication", Migration = "migration", Restore = "restore", GiveUp = "give-up";
 
     private const string Unconfirmed = "unconfirmed=true";
 

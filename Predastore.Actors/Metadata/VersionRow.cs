@@ -8,6 +8,9 @@ public sealed partial class VersionRow
     /// <summary>The ID of its data row or upload; empty if it has no shards.</summary>
     internal ByteString ContentId => DataId.IsEmpty ? UploadId : DataId;
 
+    /// <summary>The ID of the upload that has its parts, also of those that a migration has fetched so far; else empty.</summary>
+    internal ByteString PartsId => Remote?.UploadId ?? UploadId;
+
     /// <summary>What a listing shows of this version, without its data, attributes, tags and keys.</summary>
     internal VersionRow WithoutContent() => new()
     {

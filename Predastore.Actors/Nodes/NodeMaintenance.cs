@@ -60,6 +60,9 @@ public sealed class NodeMaintenance
         }
     }
 
+    /// <summary>Asks which disks respond, for a look at damaged and lost data.</summary>
+    public Task<LossInspector> InspectLossesAsync(CancellationToken cancel) => LossInspector.OpenAsync(Parts, _log, cancel);
+
     /// <summary>Estimates the conversion of a bucket, or with null of all buckets that have compression on.</summary>
     public Task<ConversionEstimate> EstimateConversionAsync(BucketRow? bucket, CancellationToken cancel)
         => new ConversionEstimator(Parts, _objects.MakeRewrite(_log)).RunAsync(bucket, cancel);

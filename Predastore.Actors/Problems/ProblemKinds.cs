@@ -130,6 +130,13 @@ public static class ProblemKinds
 
     // Objects
 
+    public static readonly ProblemKind ObjectsLost = Add(new(
+        "objects-lost", Critical, "Objects are lost",
+        "Restore them with 's3d admin damage restore --from REPOSITORY' or 's3d admin damage restore --from-replica'. "
+        + "If no copy exists, run 's3d admin damage give-up'.",
+        "s3d admin damage list --state lost", "recovery.md#lost-objects")
+    { Delay = TimeSpan.FromSeconds(15) });
+
     public static readonly ProblemKind DisksOffline = Add(new(
         "disks-offline", Degraded, "Objects have less redundancy, because disks are offline",
         "Bring the disks back, or replace them. Until then, restart no other host.", "s3d admin disk list",

@@ -22,7 +22,7 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
             if (request.History is { } call)
                 return await new HistoryTarget(store, key, cancel).HandleAsync(call).ConfigureAwait(false);
             ReplicationHeader head = request.Test ?? request.Offer?.Head ?? request.Bytes?.Head ?? request.Compare?.Head
-                ?? request.Repair?.Head ?? throw Malformed("it has no call that this version knows");
+                ?? request.Repair?.Head ?? request.Fetch?.Head ?? throw Malformed("it has no call that this version knows");
             head.KeyId = key.Id;
             if (request.Offer?.Items.Count > ReplicationLimits.ItemsMax
                 || request.Compare?.Items.Count + request.Compare?.Pieces.Count > ReplicationLimits.ItemsMax)
@@ -43,6 +43,7 @@ public sealed class ReplicationReceiver(IReplicationStore store, IReplicationKey
                 ReplicationRequest.CallOneofCase.Offer => intake.ReceiveAsync(request.Offer!, request.Token),
                 ReplicationRequest.CallOneofCase.Bytes => intake.ReceiveAsync(request.Bytes!, body, request.BodyBytes),
                 ReplicationRequest.CallOneofCase.Repair => TargetRepair.ReceiveAsync(store, key, bucket, request, body, cancel),
+                ReplicationRequest.CallOneofCase.Fetch => ReplicaFetch.ServeAsync(store, key, bucket, request.Fetch!, cancel),
                 _ => new RangeComparer(store, key, bucket, request.Compare!, cancel).RunAsync(),
             }).ConfigureAwait(false);
             response.Peer = target.Links.Peer;

@@ -62,7 +62,7 @@ internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, V
         }
     }
 
-    private static async Task<byte[]> ReadAllAsync(Stream bytes, long length, CancellationToken cancel)
+    public static async Task<byte[]> ReadAllAsync(Stream bytes, long length, CancellationToken cancel)
     {
         byte[] all = new byte[length];
         await bytes.ReadExactlyAsync(all, cancel).ConfigureAwait(false);

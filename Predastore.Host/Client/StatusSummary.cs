@@ -53,8 +53,11 @@ internal static class StatusSummary
         yield return $"metadata: {Metadata(status.Raft)}";
         yield return $"disks: {Disks(status.Storages)}";
         yield return $"erasure coding: {status.Ring.Data}+{status.Ring.Parity} (data+parity shards)";
-        foreach (string line in RedundancyLines.Tolerance(status.Redundancy).Concat(status.Redundancy?.MetadataLimits ?? []))
+        foreach (string line in RedundancyLines.Tolerance(status.Redundancy?.Without(status.Damage))
+            .Concat(status.Redundancy?.MetadataLimits ?? []))
             yield return $"redundancy: {line}";
+        if (status.Damage is { GivenUp: > 0 and long kept })
+            yield return $"given up: {Plural.Count(kept, "lost object")}, kept by a lock";
     }
 
     private static string Metadata(RaftStatus raft)

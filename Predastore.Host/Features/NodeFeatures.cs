@@ -4,6 +4,7 @@ using Predastore.Host.Features.Buckets;
 using Predastore.Host.Features.Certificates;
 using Predastore.Host.Features.Cluster;
 using Predastore.Host.Features.Compression;
+using Predastore.Host.Features.Damage;
 using Predastore.Host.Features.Events;
 using Predastore.Host.Features.Keys;
 using Predastore.Host.Features.Ldap;
@@ -37,6 +38,7 @@ internal static class NodeFeatures
             new ReplicationFeature(node),
             new SiteFeature(node),
             new BackupFeature(node),
+            new DamageFeature(node),
             new NatsFeature(node),
             new MonitoringFeature(node),
         ];

@@ -4,9 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Buckets;
 using Predastore.Host.Config;
-using Predastore.Host.Features.Backups;
 using Predastore.Host.Terminal;
-using Predastore.Http.Admin.Backups;
 
 namespace Predastore.Host.Restores;
 
@@ -16,11 +14,9 @@ namespace Predastore.Host.Restores;
 /// </summary>
 internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selection, CommandContext context) : IDisposable
 {
-    // A request is limited to 256 KiB, and Base64 adds a third.
-    private const int ChunkBytes = 180 << 10;
-    private const int VersionsAtOnce = 8, AttemptsMax = 3;
+    private const int VersionsAtOnce = 8;
 
-    private readonly AdminSession _session = new(cluster, context.Time, AdminClient.ActionTimeout);
+    private readonly VersionSender _sender = new(cluster, context.Time);
     private readonly ObjectRestoreReport _report = new(selection, context);
 
     /// <summary>True to create the target bucket if it is missing.</summary>
@@ -28,9 +24,7 @@ internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selec
 
     public async Task<ExitCode> RunAsync(Repository repository, SnapshotManifest manifest, CancellationToken cancel)
     {
-        RowsKey key = await RemoteBackupSource.DeriveKeyAsync(
-            _session, new BackupKeyRequest(manifest.Tables.Salt.Memory, manifest.Tables.MasterKey), cancel);
-        using var objects = new SnapshotObjects(new OpenSnapshot(repository, manifest, key));
+        using SnapshotObjects objects = await _sender.OpenAsync(repository, manifest, cancel);
         if (CreatesBucket)
             await CreateBucketAsync(await objects.BucketAsync(selection.Bucket, cancel), cancel);
         var progress = new ObjectRestoreProgress(context.Out, context.Time, () => objects.CountAsync(selection, cancel));
@@ -62,68 +56,13 @@ internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selec
         return _report.Finish(manifest);
     }
 
-    public void Dispose() => _session.Dispose();
+    public void Dispose() => _sender.Dispose();
 
     private async Task<RestoreResponse> SendAsync(
         SnapshotObjects objects, RestoreHead head, Task? after, CancellationToken cancel)
     {
         await (after ?? Task.CompletedTask);
-        for (int attempt = 1; ; attempt++)
-        {
-            try
-            {
-                return await TryAsync(objects, head, cancel);
-            }
-            catch (StartupException error) when (error.ExitCode == ExitCode.Unreachable)
-            {
-                if (attempt == AttemptsMax)
-                {
-                    throw new StartupException(
-                        $"{error.Message}; run the command again, which skips the versions already restored", error.ExitCode);
-                }
-
-                await Task.Delay(TimeSpan.FromSeconds(2), context.Time, cancel);
-            }
-        }
-    }
-
-    private async Task<RestoreResponse> TryAsync(SnapshotObjects objects, RestoreHead head, CancellationToken cancel)
-    {
-        (Guid id, long offset) = (Guid.NewGuid(), 0);
-        try
-        {
-            await foreach (ReadOnlyMemory<byte> bytes in objects.StreamAsync(head, cancel))
-            {
-                for (int at = 0; at < bytes.Length; at += ChunkBytes)
-                {
-                    var chunk = new RestoreChunk(id, offset, bytes[at..Math.Min(bytes.Length, at + ChunkBytes)]);
-                    RestoreResponse response = await SendChunkAsync(chunk, cancel);
-                    if (response.Outcome != RestoreOutcome.NeedsData)
-                        return response;
-                    offset += chunk.Bytes.Length;
-                }
-            }
-
-            throw new InvalidDataException("the snapshot has less data for it than its metadata says");
-        }
-        catch (InvalidDataException error)
-        {
-            // An empty chunk aborts the node's session.
-            if (offset > 0)
-                await _session.AskAsync(BackupActions.RestoreData, new RestoreChunk(id, offset, default), cancel);
-            return new RestoreResponse { Outcome = RestoreOutcome.Failed, Message = error.Message };
-        }
-    }
-
-    // Polls for as long as the node is working on the version.
-    private async Task<RestoreResponse> SendChunkAsync(RestoreChunk chunk, CancellationToken cancel)
-    {
-        RestoreResponse response = RestoreResponse.Parser.ParseFrom(
-            await _session.AskAsync(chunk.Offset == 0 ? BackupActions.Restore : BackupActions.RestoreData, chunk, cancel));
-        var poll = new RestoreChunk(chunk.Id, RestoreSessions.PollOffset, default);
-        while (response.Outcome == RestoreOutcome.Working)
-            response = RestoreResponse.Parser.ParseFrom(await _session.AskAsync(BackupActions.RestoreData, poll, cancel));
-        return response;
+        return await _sender.SendAsync(objects, head, cancel);
     }
 
     private async Task CountAsync((VersionRow Version, Task<RestoreResponse> Response) sent, ObjectRestoreProgress progress)

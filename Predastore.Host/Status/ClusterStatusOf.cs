@@ -39,6 +39,7 @@ internal static class ClusterStatusOf
         BrokenLinks = BrokenLinksOf.Make(map, inputs),
         Maintenance = MaintenanceStatusOf.Make(inputs.Rows, inputs.Reports) with { Work = RedundancyStatusOf.Work(inputs) },
         Redundancy = RedundancyStatusOf.Make(map, inputs),
+        Damage = DamageStatus.Of(inputs.Rows),
         Replication = inputs.Replication,
         Rewind = RewindStatusOf.Make(inputs.Rewind, inputs.Space?.UsableBytes),
         Conversion = ConversionStatus.Of(inputs.View, id => Storage(map, id, inputs).State

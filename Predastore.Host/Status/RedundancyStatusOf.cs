@@ -69,8 +69,8 @@ internal static class RedundancyStatusOf
             yield return AtRisk("The cluster is still counting the objects that use an earlier erasure coding scheme. "
                 + "Those objects may not survive the loss of a host.");
         }
-        else if (
-            hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows) is > 0 and long weak)
+        else if (hosts > 1 && cluster.Shapes?.Where(rows => rows.Shape.HostsSpared < 1).Sum(rows => rows.Rows)
+            - (status.Damage?.LostRecords ?? 0) is > 0 and long weak)
         {
             yield return AtRisk($"Losing one host may make {Plural.Count(weak, "object")} unavailable until healing, "
                 + "rebalancing or re-encoding finishes: keep all hosts running.");

@@ -26,5 +26,6 @@ public static class AdminContracts
         .. Storages.StorageActions.All, .. Traces.TraceActions.All, .. Traffic.TrafficActions.All, .. Upgrades.UpgradeActions.All,
         .. Users.IdentityActions.All,
         .. Reviews.ReviewActions.All,
+        .. Damage.DamageActions.All,
     ];
 }

@@ -63,6 +63,9 @@ public sealed record ClusterStatus
     /// </summary>
     public RedundancyStatus? Redundancy { get; init; }
 
+    /// <summary>Damaged and lost data; null without the metadata, and below feature level 6.</summary>
+    public DamageStatus? Damage { get; init; }
+
     /// <summary>Replication totals for each remote and each source; null if unknown, and below feature level 3.</summary>
     public ReplicationReport? Replication { get; init; }
 

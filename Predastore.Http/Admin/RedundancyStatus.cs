@@ -34,6 +34,16 @@ public sealed record RedundancyStatus(
 
     /// <summary>Where and why the metadata tolerates fewer failures than the objects; null from older versions.</summary>
     public IReadOnlyList<string>? MetadataLimits { get; init; }
+
+    /// <summary>Leaves the lost objects out of the level of those that are unreadable now, because no repair will help them.</summary>
+    public RedundancyStatus Without(DamageStatus? damage) => damage is not { LostRecords: > 0 } ? this : this with
+    {
+        Levels =
+        [
+            .. Levels.Select(level => level.Hosts < 0 ? level with { Objects = level.Objects - damage.LostRecords } : level)
+                .Where(level => level.Objects > 0),
+        ],
+    };
 }
 
 /// <summary>Remaining background work.</summary>

@@ -37,7 +37,7 @@ internal sealed class AcceptedKeys(Gate gate)
         ReplicationKeyRow? existing = all.Keys.FirstOrDefault(key => key.Name == request.Name);
         bool hasScope = request.Site || buckets.Count > 0;
         RemoteRows.Require(
-            hasScope || (existing is not null && request is { AheadUntil: not null, Deletes: false }),
+            hasScope || (existing is not null && request is { AheadUntil: not null, Deletes: false, Restores: false }),
             "Specify the scope of the key: --bucket for some buckets, or --site for the other site.");
         if (hasScope && existing is not null && existing.Site != request.Site)
         {
@@ -47,6 +47,8 @@ internal sealed class AcceptedKeys(Gate gate)
                 + "Revoke it first, or use another name.");
         }
 
+        if (request is { Restores: true, Site: false } && gate.Store.FeatureLevel < Feature.Losses)
+            throw new AdminException(AdminFault.Refused, "--restores needs a finished upgrade. Run 's3d admin upgrade finish'.");
         string? secret = existing is null ? RandomNumberGenerator.GetHexString(SecretChars, lowercase: true) : null;
         ReplicationKeyRow row = existing?.Clone() ?? new ReplicationKeyRow
         {
@@ -64,10 +66,11 @@ internal sealed class AcceptedKeys(Gate gate)
             row.Buckets.Clear();
             row.Buckets.AddRange(buckets.Distinct());
             row.Deletes = request.Deletes || request.Site;
+            row.Restores = request is { Restores: true, Site: false };
         }
 
         string scope = row.Site ? "site" : $"buckets {RemoteResponse.QuoteAll([.. row.Buckets])}";
-        string target = $"key {row.Name} {row.Id}{(row.Deletes ? " deletes" : "")} {scope}";
+        string target = $"key {row.Name} {row.Id}{(row.Deletes ? " deletes" : "")}{(row.Restores ? " restores" : "")} {scope}";
         await _rows.ChangeAsync(new Command { PutLinkKey = row }, "AcceptRemote", target, cancel);
         return new Accepted(ViewOf(row, all), secret);
     }
@@ -88,7 +91,8 @@ internal sealed class AcceptedKeys(Gate gate)
             .. from inbound in all.InboundStreams
                where inbound.KeyId == key.Id
                select new ArrivingBucket(inbound.Bucket, inbound.Source, TimeOf(inbound.UntilMs), TimeOf(inbound.HeardMs)),
-        ]);
+        ])
+    { Restores = key.Restores || key.Site };
 
     private static DateTimeOffset? TimeOf(long ms) => ms > 0 ? ReplicationText.TimeOf(ms) : null;
 

@@ -30,6 +30,10 @@ public sealed class ReplicationService
 
     public ReplicationSender Sender { get; }
 
+    /// <summary>Restores lost data from the replicas of its bucket.</summary>
+    public static SourceRepair SourceRepairOf(Gate gate, IReplicationStore store)
+        => new(store, new ReplicationPeers(gate.Masters, gate.Time).Of, remote => S3TargetStore.Open(remote, gate.Masters, gate.Time));
+
     private IReplicationTarget Open(RemoteRow remote) => remote.Merges
         ? _wrapForSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))
         : new S3Target(_store, S3TargetStore.Open(remote, _gate.Masters, _gate.Time), _keys, _gate.Time)

@@ -136,7 +136,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             IAsyncEnumerable<TableRow> locations = copy.LocationsAsync(rows.Items(), cancel);
             await AddLayerAsync(_tables.Locations, "places", RowsKey.Public, locations, cancel).ConfigureAwait(false);
             manifest.DataBytes = copy.DataBytes;
-            manifest.Unreadable = copy.Unreadable;
+            (manifest.Unreadable, manifest.GivenUp) = (copy.Unreadable, copy.GivenUp);
             manifest.WrittenBytes = packs.WrittenBytes;
         }
     }

@@ -19,6 +19,9 @@ internal sealed class DataPacker(IBackupSource source, KnownPieces known, PackWr
 
     public long Unreadable { get; private set; }
 
+    /// <summary>Unreadable items that were given up. <see cref="Unreadable"/> leaves them out.</summary>
+    public long GivenUp { get; private set; }
+
     /// <summary>
     /// A location row for each item, in order. The packs that they refer to are durable once the sequence ends.
     /// </summary>
@@ -82,7 +85,7 @@ internal sealed class DataPacker(IBackupSource source, KnownPieces known, PackWr
         (DataLocation location, _location) = (_location, new DataLocation());
         location.Mark = item.Mark;
         if (location.Extents.Sum(extent => extent.Count) < item.Pieces)
-            Unreadable++;
+            (Unreadable, GivenUp) = item.IsGivenUp ? (Unreadable, GivenUp + 1) : (Unreadable + 1, GivenUp);
         return new TableRow(item.Row.DataId.Memory, location.ToByteArray());
     }
 

@@ -88,7 +88,7 @@ internal sealed class LastGoodSnapshots(Repository repository)
             // A location does not say how many pieces the data has. Without the key, only the manifest or another location of
             // the same content can show that no piece is missing.
             DataLocation other = ManifestFormat.ReadLocation(one.Row.Value.Span);
-            bool hasAllPieces = one.Manifest.Unreadable == 0
+            bool hasAllPieces = one.Manifest is { Unreadable: 0, GivenUp: 0 }
                 || (other.Mark == location.Mark && !PiecesOf(location).Except(PiecesOf(other)).Any());
             if (hasAllPieces && await _check.IsIntactAsync(other, cancel).ConfigureAwait(false))
                 return false;

@@ -31,6 +31,10 @@ public sealed class SnapshotObjects(OpenSnapshot snapshot) : IDisposable
             ?? throw new RepositoryException(
                 $"snapshot {snapshot.Manifest.Number} has no bucket {name}; check the name, or try another --at");
 
+    /// <summary>True if the snapshot has a bucket with this name.</summary>
+    public async Task<bool> HasBucketAsync(string name, CancellationToken cancel)
+        => await RowAsync(KeySchema.Bucket(name), BucketRow.Parser, cancel).ConfigureAwait(false) is not null;
+
     /// <summary>The number and total size of the versions that <see cref="FindAsync"/> returns. It reads no data.</summary>
     public async Task<(long Versions, long Bytes)> CountAsync(ObjectSelection selection, CancellationToken cancel)
     {

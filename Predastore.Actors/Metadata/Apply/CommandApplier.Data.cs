@@ -86,6 +86,7 @@ internal sealed partial class CommandApplier
     {
         if (!Planted.Has(PlantedBug.CopyNotCounted)) data.References++;
         _context.Rewind.OnSharingChanged(data.DataId);
+        _rows.NoteReference(data.DataId);
         _rows.PutData(data);
     }
 
@@ -96,6 +97,7 @@ internal sealed partial class CommandApplier
         if (data.References > 1)
         {
             data.References--;
+            _rows.NoteReference(dataId);
             _context.Rewind.OnSharingChanged(dataId);
             _rows.PutData(data);
             return;
@@ -152,6 +154,7 @@ internal sealed partial class CommandApplier
         if (heal is not null)
         {
             Assign(heal.Shards, heal.Shards.Where(s => !placed.Contains(s)).ToList());
+            if (heal.Shards.Count <= data.ParityShards) (heal.LostIndex, heal.GivenUp) = (0, false);
             _rows.SetHeal(place.DataId, heal.Shards.Count == 0 && !heal.Rewrite ? null : heal);
         }
 
@@ -216,8 +219,13 @@ internal sealed partial class CommandApplier
         HealRow heal = _rows.Heal(queue.DataId)
             ?? new HealRow { DataId = queue.DataId, Reason = queue.Reason, QueuedMs = TimeMs };
         Assign(heal.Shards, Indexes([.. heal.Shards, .. wanted], data.Placement.Count));
-        _rows.SetHeal(queue.DataId, heal);
-        if (Assess(data, heal)) _rows.PutData(data);
+        StoreHeal(data, heal);
         return Ok();
+    }
+
+    public void StoreHeal(DataRow data, HealRow heal)
+    {
+        _rows.SetHeal(data.DataId, heal);
+        if (Assess(data, heal)) _rows.PutData(data);
     }
 }

@@ -42,15 +42,16 @@ internal sealed partial class CommandApplier
                 parts.Add(PartRow.Parser.ParseFrom(cursor.Value));
         }
 
-        foreach (PartRow part in parts)
-        {
-            _rows.Delete(KeySchema.PartOf(part.UploadId.Span, part.Number));
-            _rows.Delete(KeySchema.PartAt(part.UploadId.Span, part.Offset, part.Number));
-            DropPartData(part);
-        }
-
+        parts.ForEach(DropPart);
         if (HasParts(row.UploadId)) return new CommandResult { PartsRemain = _rows.FeatureLevel >= Feature.RemainingParts };
         _rows.DeleteGarbage(row);
         return Ok();
+    }
+
+    public void DropPart(PartRow part)
+    {
+        _rows.Delete(KeySchema.PartOf(part.UploadId.Span, part.Number));
+        _rows.Delete(KeySchema.PartAt(part.UploadId.Span, part.Offset, part.Number));
+        DropPartData(part);
     }
 }

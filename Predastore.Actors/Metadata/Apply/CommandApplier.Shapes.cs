@@ -44,7 +44,10 @@ internal sealed partial class CommandApplier
             .Where((_, shard) => !data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true);
         var code = new Geometry((int)data.DataShards, (int)data.ParityShards);
         ByteString before = data.Shape;
-        _rows.SetShape(data, DataShape.Of(code, data.Copies, _rows.Hosts.Of(_rows, good)).ToBytes());
+
+        // Data that was given up no longer counts against the redundancy of the store.
+        ByteString shape = DataShape.Of(code, data.Copies, _rows.Hosts.Of(_rows, good)).ToBytes();
+        _rows.SetShape(data, heal is { GivenUp: true } ? ByteString.Empty : shape);
         return data.Shape != before;
     }
 }

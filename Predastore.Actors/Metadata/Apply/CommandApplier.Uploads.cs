@@ -138,6 +138,7 @@ internal sealed partial class CommandApplier
         if (upload.References > 1)
         {
             upload.References--;
+            _rows.NoteReferencesOfUpload(uploadId);
             _context.Rewind.OnSharingChanged(uploadId);
             _rows.PutUpload(upload);
             return;
@@ -150,6 +151,7 @@ internal sealed partial class CommandApplier
     private void DiscardUpload(ByteString uploadId)
     {
         _rows.Delete(KeySchema.Upload(uploadId.Span));
+        _rows.NoteReferencesOfUpload(uploadId);
         if (HasParts(uploadId)) _rows.AddGarbage(new GarbageRow { Index = _index, Id = uploadId, UploadId = uploadId });
     }
 

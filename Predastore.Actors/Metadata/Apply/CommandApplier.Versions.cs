@@ -197,6 +197,7 @@ internal sealed partial class CommandApplier
         if (!row.UploadId.IsEmpty && _rows.Upload(row.UploadId) is { } upload)
         {
             upload.References++;
+            _rows.NoteReferencesOfUpload(upload.UploadId);
             _context.Rewind.OnSharingChanged(upload.UploadId);
             _rows.PutUpload(upload);
         }

@@ -155,6 +155,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ReplaceData => Replace(_command.ReplaceData),
             Command.OpOneofCase.StageKeys => DataKeys.Stage(_rows, _command.StageKeys),
             Command.OpOneofCase.QueueHeal => Queue(_command.QueueHeal),
+            Command.OpOneofCase.ChangeLoss => new LossCommands(_context, _replication).Apply(_command.ChangeLoss),
             Command.OpOneofCase.CollectGarbage => Collect(_command.CollectGarbage),
             Command.OpOneofCase.ExpandGarbage => Expand(_command.ExpandGarbage),
             Command.OpOneofCase.HealedPartition => Disks.Healed(_command.HealedPartition),

@@ -54,6 +54,12 @@ internal interface IApplyCore
     /// <summary>Drops one reference to a completed upload. After the last one its parts are garbage.</summary>
     void DereferenceUpload(ByteString uploadId);
 
+    /// <summary>Deletes a part of an upload that is garbage, and drops its reference.</summary>
+    void DropPart(PartRow part);
+
+    /// <summary>Stores the heal row of a data row, and counts the data row under its new shape.</summary>
+    void StoreHeal(DataRow data, HealRow heal);
+
     /// <summary>Stores a bucket under a free name. A standby gets it as a new bucket.</summary>
     void AddBucket(BucketRow bucket);
 

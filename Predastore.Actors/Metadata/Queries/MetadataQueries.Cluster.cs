@@ -19,7 +19,7 @@ public sealed partial class MetadataQueries
         {
             Cluster = _rows.Cluster(),
             Counters = counters,
-            HealBacklog = counters.HealRows,
+            HealBacklog = counters.HealBacklog,
             GarbageBacklog = counters.GarbageRows,
             Holds = HoldRows.Read(_rows),
         };

@@ -62,7 +62,7 @@ public sealed partial class MetadataQueries
             }
 
             HealRow row = HealRow.Parser.ParseFrom(value);
-            if (row.Shards.Count >= query.ShardsMin) result.Heals.Add(row);
+            if (row.Shards.Count >= query.ShardsMin && (!query.HasLost || query.Lost == row.IsLost)) result.Heals.Add(row);
             result.NextCursor = row.DataId;
         }
 

@@ -45,6 +45,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.GetDataRows => Answer(query.GetDataRows),
             Query.OpOneofCase.WalkData => Answer(query.WalkData),
             Query.OpOneofCase.WalkHeals => Answer(query.WalkHeals),
+            Query.OpOneofCase.ListDamage => new DamageScan(_rows, query.ListDamage).Answer(),
             Query.OpOneofCase.WalkGarbage => Answer(query.WalkGarbage),
             Query.OpOneofCase.MeasureGarbage
                 => new() { GarbageSize = GarbageSample.Measure(_view, _rows.Counters().GarbageRows) },

@@ -105,6 +105,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     {
         Put(KeySchema.VersionAt(row.BucketId, row.Key, row.Position), row);
         KmsDataMarks.Mark(this, row);
+        NoteReference(row);
         if (!row.IsNull && row.ForeignId.Length == 0) return;
         byte[] pointer = new byte[KeySchema.PositionBytes];
         KeySchema.WritePosition(pointer, row.Position);
@@ -114,6 +115,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void DeleteVersion(VersionRow row)
     {
         Delete(KeySchema.VersionAt(row.BucketId, row.Key, row.Position));
+        NoteReference(row);
         if (row.IsNull || row.ForeignId.Length > 0) Delete(PointerTo(row));
     }
 
@@ -149,8 +151,10 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void SetHeal(ByteString dataId, HealRow? row)
     {
         byte[] key = KeySchema.Heal(dataId.Span);
-        bool stood = View.Get(key) is not null;
+        byte[]? before = View.Get(key);
+        bool stood = before is not null;
         if (row is null && !stood) return;
+        CountLoss(stood ? HealRow.Parser.ParseFrom(before) : null, row);
         if (row is null)
         {
             Delete(key);

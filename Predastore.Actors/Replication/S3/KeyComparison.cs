@@ -267,7 +267,7 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
         {
             await using Stream replica = version.Size == 0
                 ? Stream.Null
-                : await Context.Client.ReadAsync(Context.View.Stream.Target, head, Context.Cancel).ConfigureAwait(false);
+                : await Context.Client.ReadAsync(Context.View.Stream.Target, head, null, Context.Cancel).ConfigureAwait(false);
             await AppendAsync(replica, isThrottled: true).ConfigureAwait(false);
         }
         catch (S3TargetRefusalException refusal) when (head.Attributes?.StorageClass is not ("GLACIER" or "DEEP_ARCHIVE"))

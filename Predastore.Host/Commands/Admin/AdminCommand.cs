@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Predastore.Host.Commands.Admin.Damage;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Commands.Admin.Migration;
 using Predastore.Host.Commands.Admin.Remotes;
@@ -22,6 +23,7 @@ internal static class AdminCommand
             CodeCommands.Create(context).WithAlias("code"),
             CompressionCommands.Create(context),
             CensusCommand.Create(context).WithAlias("census"),
+            DamageCommands.Create(context),
             TraceCommand.Create(context),
             SettingsCommands.Create(context),
             UpgradeCommand.Create(context),

@@ -1,10 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Maintenance;
+using Predastore.Host.Client;
+using Predastore.Host.Commands.Admin.Damage;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
+using Predastore.Http.Admin.Damage;
+using Predastore.Shards;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -21,8 +25,7 @@ internal static class CensusCommand
     {
         Verb = "fsck",
         Description = $"{verb.Description} The exit code is 1 unless disks and metadata match exactly.",
-        Timeout = Timeout,
-        InSteps = (ask, first, cancel) => CountAsync(ask, new CensusStep(first.From ?? 0), context, cancel),
+        Run = (calls, _, first) => RunAsync(calls, new CensusStep(first.From ?? 0)),
         Exit = census => census.Exact ? ExitCode.Ok : ExitCode.Failed,
     });
 
@@ -52,6 +55,41 @@ internal static class CensusCommand
         return census;
     }
 
+    private static async Task<CensusResult> RunAsync(AdminCalls calls, CensusStep first)
+    {
+        var client = new AdminClient(calls.Context.Time);
+        CensusResult census = await CountAsync(
+            step => client.RunAsync(calls.Target, CensusActions.Count, step, Timeout, calls.Cancel), first, calls.Context, calls.Cancel);
+        return census.Hashes is [_, ..] ? await WithNamesAsync(census, calls) : census;
+    }
+
+    // A name takes a scan of all versions, so there is one scan for the whole check.
+    private static async Task<CensusResult> WithNamesAsync(CensusResult census, AdminCalls calls)
+    {
+        Dictionary<string, string> names = [];
+        try
+        {
+            await foreach (DamagedObject item in new DamageClient(calls.Target, calls.Context.Time)
+                .ObjectsAsync(new DamageQuery { Hashes = census.Hashes }, calls.Cancel))
+            {
+                foreach (string hash in item.Hashes)
+                    names.TryAdd(hash, DamageLines.NameOf(item with { Parts = item.Hashes.Count == 1 ? item.Parts : [] }));
+                if (names.Count == census.Hashes!.Count)
+                    break;
+            }
+        }
+        catch (StartupException error)
+        {
+            calls.Context.Error.WriteLine($"s3d: warning: the objects cannot be named: {error.Message}");
+        }
+
+        return census with { Problems = [.. census.Problems.Select(Named)] };
+
+        string Named(string problem) => names.Keys.FirstOrDefault(hash => problem.Contains(hash, StringComparison.Ordinal)) is { } found
+            ? problem.Replace(found, names[found], StringComparison.Ordinal)
+            : problem;
+    }
+
     private static void Show(IAnsiConsole console, CensusResult census)
     {
         string verdict = census.Exact ? "exact" : census.Complete ? "complete, with unreferenced shards on disks" : "NOT COMPLETE";
@@ -68,6 +106,10 @@ internal static class CensusCommand
         console.Write(table);
         foreach (string problem in census.Problems)
             console.MarkupLineInterpolated($"[yellow]! {problem}[/]");
+        if (census.Lost > 0)
+            console.WriteLine($"{Plural.Count(census.Lost, "record is", "records are")} lost. 's3d admin damage list' says what to do.");
+        if (census.GivenUp > 0)
+            console.WriteLine($"Not checked: {Plural.Count(census.GivenUp, "lost record")}, given up and kept by a lock.");
     }
 
     private static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);

@@ -95,7 +95,7 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
         byte[]? bytes = await piece.Bytes;
         await volumes.WriteAsync(new[] { bytes is null ? BackupItem.Lost : BackupItem.Present }, cancel);
         await volumes.WriteAsync(bytes, cancel);
-        if (bytes is null && !ReferenceEquals(piece.Item, _lastUnreadable))
+        if (bytes is null && !piece.Item.IsGivenUp && !ReferenceEquals(piece.Item, _lastUnreadable))
             (_lastUnreadable, _unreadable) = (piece.Item, _unreadable + 1);
     }
 

@@ -34,7 +34,7 @@ internal sealed class PieceFetcher(Action<string> warn)
             {
                 lock (_warnedItems)
                 {
-                    if (_warnedItems.Count < WarningsMax && _warnedItems.Add($"{item}"))
+                    if (!item.IsGivenUp && _warnedItems.Count < WarningsMax && _warnedItems.Add($"{item}"))
                         warn(SafeText.Line($"the cluster cannot read {item}: {lost.Message}"));
                 }
 

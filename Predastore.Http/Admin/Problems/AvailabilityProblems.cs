@@ -14,7 +14,7 @@ public static class AvailabilityProblems
     public static IEnumerable<Problem> Of(ClusterStatus status) =>
     [
         .. Links(status), .. Backlog(status), .. Uploads(status), .. Metadata(status), .. Nodes(status), .. Disks(status),
-        .. Objects(status),
+        .. Objects(status), .. Losses(status),
     ];
 
     /// <summary>The problem of a node that sent no report.</summary>
@@ -118,7 +118,7 @@ public static class AvailabilityProblems
     // Objects of an earlier erasure coding scheme may survive less than the ring says.
     private static IEnumerable<Problem> Objects(ClusterStatus status)
     {
-        if (status.Redundancy is not { Irregular: > 0, Levels: [var worst, ..] } redundancy
+        if (status.Redundancy?.Without(status.Damage) is not { Irregular: > 0, Levels: [var worst, ..] } redundancy
             || worst.Hosts >= redundancy.HostsSpared)
             yield break;
         string objects = (redundancy.Exact ? "" : "About ") + Plural.Count(worst.Objects, "object");
@@ -140,6 +140,23 @@ public static class AvailabilityProblems
                 _ => Severity.Down,
             },
         };
+    }
+
+    private static IEnumerable<Problem> Losses(ClusterStatus status)
+    {
+        if (status.Damage is not { Lost: > 0 and long count } damage)
+            yield break;
+        string which = (damage.FirstLost, count) switch
+        {
+            (null, _) => "",
+            (var name, 1) => $": {name}",
+            (var name, _) => $": {name} and {count - 1} more",
+        };
+        string history = damage.LostInHistory == 0 ? ""
+            : damage.LostInHistory == count ? $" Only the rewind history has {Plural.Word(count, "it", "them")}."
+            : $" Only the rewind history has {damage.LostInHistory} of them.";
+        yield return ObjectsLost.Of(
+            OfObjects, $"{Plural.Count(count, "object is", "objects are")} lost, because too few shards are intact{which}.{history}");
     }
 
     private static int ShardsOffline(ClusterStatus status)

@@ -12,6 +12,9 @@ public sealed record Acceptance(string? Name = null)
     /// <summary>Only with buckets: true if it may permanently delete versions and overwrite unversioned objects.</summary>
     public bool Deletes { get; init; }
 
+    /// <summary>Only with buckets: true if it may read its replicas back, to restore objects that it has lost.</summary>
+    public bool Restores { get; init; }
+
     /// <summary>
     /// Instead of buckets: true for the other site of a pair, which replicates all buckets, deletions and settings.
     /// </summary>
@@ -37,7 +40,11 @@ public sealed record Accepted(AcceptedKey Key, string? Secret)
 /// <param name="Arriving">The inbound streams that use this key.</param>
 public sealed record AcceptedKey(
     string Name, string KeyId, IReadOnlyList<string> Buckets, bool Deletes, bool Site, DateTimeOffset Created,
-    DateTimeOffset? AheadUntil, IReadOnlyList<ArrivingBucket> Arriving);
+    DateTimeOffset? AheadUntil, IReadOnlyList<ArrivingBucket> Arriving)
+{
+    /// <summary>True if it may read its replicas back.</summary>
+    public bool Restores { get; init; }
+}
 
 /// <summary>An inbound stream: a bucket of this cluster that another cluster replicates to.</summary>
 /// <param name="Source">The source bucket in the other cluster.</param>

@@ -63,6 +63,7 @@ public static class RemoteActions
                 "The local buckets that the source cluster may write to; * is a wildcard. Replaces the previous list.",
                 "buckets"),
             new("--deletes", "Also accept permanent deletions. An unversioned bucket requires this."),
+            new("--restores", "Also let the source read its replicas back, to restore objects that it has lost."),
             new("--site", "The source is the other site of a standby pair, and replicates all buckets, deletions and settings."),
             new("--ahead-until TIME",
                 "Accept versions with future timestamps (from a wrong clock) up to this time, like 2030-01-31T12:00Z."),

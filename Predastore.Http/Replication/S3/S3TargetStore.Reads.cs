@@ -31,11 +31,12 @@ public sealed partial class S3TargetStore
     }
 
     /// <inheritdoc/>
-    public async Task<Stream> ReadAsync(string bucket, VersionRow head, CancellationToken cancel)
+    public async Task<Stream> ReadAsync(string bucket, VersionRow head, PartRow? part, CancellationToken cancel)
     {
         var version = new RemoteVersion(
             bucket, new ListedVersion { Key = head.Key, Id = head.ForeignId, Size = head.Size, Etag = head.Etag }, false);
-        return new GuardedBody(await GuardAsync(_reader.ReadAsync(version, 0, (long)head.Size, cancel)));
+        (ulong offset, ulong length) = part is null ? (0, head.Size) : (part.Offset, part.Size);
+        return new GuardedBody(await GuardAsync(_reader.ReadAsync(version, (long)offset, (long)length, cancel)));
     }
 
     /// <inheritdoc/>

@@ -20,7 +20,7 @@ public static class RowCensus
         var history = new List<PastRow>();
         var hashes = new List<ByteString>();
         var use = new Dictionary<uint, ulong>();
-        ulong versions = 0, garbage = 0, heals = 0, open = 0;
+        ulong versions = 0, garbage = 0, heals = 0, open = 0, lost = 0, givenUp = 0;
         using IKvCursor cursor = view.Cursor();
         for (cursor.Seek([]); cursor.Valid; cursor.Next())
         {
@@ -75,6 +75,8 @@ public static class RowCensus
                     break;
                 case KeySchema.HealTable:
                     heals++;
+                    HealRow heal = HealRow.Parser.ParseFrom(cursor.Value);
+                    (lost, givenUp) = (lost + (heal.IsLost ? 1UL : 0), givenUp + (heal.GivenUp ? 1UL : 0));
                     Assert.NotNull(reader.Data(ByteString.CopyFrom(cursor.Key[1..])));
                     break;
                 default:
@@ -88,6 +90,7 @@ public static class RowCensus
         Assert.True(hashes.Count == hashes.Distinct().Count(), told);
         foreach ((uint id, ulong count) in use) Assert.True(reader.StorageUse(id) == count, told);
         Counters counters = reader.Counters();
+        Assert.Equal((lost - givenUp, givenUp), (counters.Loss?.LostRows ?? 0, counters.Loss?.GivenUpRows ?? 0));
         Assert.Equal(history.Count, counters.Rewind?.Rows ?? 0);
         Assert.True((versions, garbage, heals, open) == (counters.Versions, counters.GarbageRows, counters.HealRows, counters.OpenUploads), told);
         Assert.True(((ulong)data.Count, (ulong)data.Sum(d => (long)d.Size)) == (counters.DataRows, counters.Bytes), told);

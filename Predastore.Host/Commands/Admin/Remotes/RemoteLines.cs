@@ -60,12 +60,12 @@ internal static class RemoteLines
 
     private static void ShowKeys(IAnsiConsole console, IReadOnlyList<AcceptedKey> keys)
     {
-        Table accepted = Tables.New("Accepted from", "Key", "Buckets", "Deletions");
+        Table accepted = Tables.New("Accepted from", "Key", "Buckets", "Deletions", "Restores");
         Table arriving = Tables.New("Bucket", "Replicated from", "Recovery point", "Last contact");
         foreach (AcceptedKey key in keys)
         {
             string buckets = key.Site ? "the whole site" : string.Join(' ', key.Buckets);
-            Tables.Row(accepted, key.Name, key.KeyId, buckets, key.Deletes ? "yes" : "no");
+            Tables.Row(accepted, key.Name, key.KeyId, buckets, key.Deletes ? "yes" : "no", key.Restores ? "yes" : "no");
             foreach (ArrivingBucket one in key.Arriving)
                 Tables.Row(arriving, one.Bucket, $"{key.Name}/{one.Source}", Time(one.CompleteUntil), Time(one.Heard));
         }

@@ -76,8 +76,9 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
     public Task<VersionRow?> HeadAsync(S3TargetObjectName name, CancellationToken cancel)
         => CallAsync("head", () => Find(name)?.Row.Clone());
 
-    public Task<Stream> ReadAsync(string bucket, VersionRow head, CancellationToken cancel)
-        => CallAsync<Stream>("read", () => new MemoryStream(Find(new(bucket, head.Key, head.ForeignId))!.Bytes));
+    public Task<Stream> ReadAsync(string bucket, VersionRow head, PartRow? part, CancellationToken cancel)
+        => CallAsync<Stream>("read", () => new MemoryStream(
+            Find(new(bucket, head.Key, head.ForeignId))!.Bytes[(int)(part?.Offset ?? 0)..]));
 
     public Task<IReadOnlyList<Pair>> TagsAsync(S3TargetObjectName name, CancellationToken cancel)
         => CallAsync<IReadOnlyList<Pair>>("tags", () => [.. Find(name)!.Row.Tags]);
