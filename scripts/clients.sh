@@ -78,7 +78,7 @@ download() {
     # Debian's nginx is old enough to speak HTTP/1.0 to the server by default.
     nginx) from_debian /usr/sbin/nginx nginx ;;
     slapd) from_debian /usr/sbin/slapd slapd ;;
-    caddy | traefik) from_conda "$1" "$1" "$1" ;;
+    caddy | traefik | mailpit) from_conda "$1" "$1" "$1" ;;
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
@@ -95,7 +95,7 @@ download() {
 }
 
 (($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm \
-  sdk-js-2 delta-python nginx caddy traefik minio-python slapd
+  sdk-js-2 delta-python nginx caddy traefik minio-python slapd mailpit
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

@@ -346,4 +346,7 @@ public static class Feature
 
     /// <summary>The shared settings may have <c>[transport]</c>, with which an older node would not start.</summary>
     public const uint SharedTransport = 6;
+
+    /// <summary>The metadata holds alert targets, and nodes store and exchange the problem log.</summary>
+    public const uint Alerts = 6;
 }

@@ -44,6 +44,7 @@ public sealed class ClusterNode : IAsyncDisposable
         _rewind = new NodeRewind(layer, peers, network.Service, local.Logger, local.Stopping);
         Masters = new NodeMasterKeys(local.Masters, layer, replica, peers, local.Logger);
         Backups = new NodeBackups(Node, replica, disks.CopySource, layer, local.Masters);
+        Problems = new NodeProblems(peers);
         Reports = new NodeReports(peers, layer, local.Addresses, Report);
         Reports.AddProblems(() => Jobs.Problems.Concat(disks.Copies.Problems));
         Levels = new NodeLevels(metadata.Access, peers, Reports, Maintenance.Clock, local.Logger);
@@ -67,6 +68,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeReports"/>
     public NodeReports Reports { get; }
+
+    /// <inheritdoc cref="NodeProblems"/>
+    public NodeProblems Problems { get; }
 
     /// <inheritdoc cref="NodeSpace"/>
     public NodeSpace Space { get; }
@@ -278,6 +282,7 @@ public sealed class ClusterNode : IAsyncDisposable
             ClockMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(),
             StartedMs = _startedMs,
             Stopping = IsLeaving,
+            ProblemLogDigest = Problems.Digest,
             FileDigest = _local.Addresses.File.Digest,
             CertificateEndsMs = _local.Settings.System.Trust is { } trust ? new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeMilliseconds() : 0,
             Replica = _metadata.Replica?.Report(),

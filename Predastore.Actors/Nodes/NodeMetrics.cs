@@ -29,10 +29,10 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             [new Measurement<double>(1, new("version", FeatureLevels.Version), new("feature_level", FeatureLevels.Max))]);
         Gauge(meter, "predastore.node.ready", null, "1 while this node serves requests.",
             () => One(node.IsReady && !node.Topology.Links.IsOutdone ? 1 : 0));
-        Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When the node's certificate expires, as Unix time.", () =>
-            settings.System.Trust is { } trust
-                ? [new(new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", "node"))]
-                : Array.Empty<Measurement<double>>());
+        Gauge(meter, "predastore.certificate.expiry.timestamp", "s", "When a certificate of the node expires, as Unix time.", () =>
+            from one in new (string Use, DateTimeOffset? Ends)[] { ("node", settings.System.Trust?.Certificate.NotAfter), ("s3", node.Reports.S3CertificateEnds()) }
+            where one.Ends is not null
+            select new Measurement<double>(one.Ends!.Value.ToUnixTimeSeconds(), new KeyValuePair<string, object?>("use", one.Use)));
         Gauge(meter, "predastore.recovery.waiting", null, "1 while work is paused after a restore, a rollback or a clock jump.", () =>
             One(node.Reports.LastSeen is { } view && WaitsForAdministrator(view) ? 1 : 0));
         Gauge(meter, "predastore.metadata.diverged_replicas", null, "Metadata replicas whose state differs from the rest.", () =>

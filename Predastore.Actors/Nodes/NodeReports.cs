@@ -36,6 +36,9 @@ public sealed class NodeReports
     /// <summary>Drops <see cref="Last"/>, because disks have other directories now.</summary>
     public void ForgetLast() => _last.Clear();
 
+    /// <summary>When the first certificate for clients expires; null unless the node has such files.</summary>
+    public Func<DateTimeOffset?> S3CertificateEnds { get; set; } = static () => null;
+
     /// <summary>The cluster's rows.</summary>
     public Task<QueryResult> ClusterRowsAsync(CancellationToken cancel)
         => _objects.Metadata.QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, NodePeers.Timeout, cancel);
@@ -44,6 +47,7 @@ public sealed class NodeReports
     public NodeReport Own()
     {
         NodeReport report = _own();
+        report.S3CertificateEndsMs = S3CertificateEnds()?.ToUnixTimeMilliseconds() ?? 0;
         report.Problems.AddRange(_problems.SelectMany(source => source()).Select(Of));
         report.Warnings.AddRange(report.Problems.Where(one => one.Severity != Severity.Notice).Select(one => one.Message));
         return _last[_peers.Self] = report;

@@ -21,4 +21,5 @@ internal static class QuestionKinds
     public const uint CopySnapshot = 61;
     public const uint CopyCount = 62;
     public const uint Member = 80;
+    public const uint ProblemLog = 90;
 }

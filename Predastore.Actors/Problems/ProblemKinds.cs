@@ -265,6 +265,10 @@ public static class ProblemKinds
         "replication-differs", Warning, "A verification found differences that resending cannot repair",
         "Repair the versions that the findings list, and verify again.", Replication, "replication.md#check-and-repair"));
 
+    public static readonly ProblemKind ReplicationSilent = Add(new(
+        "replication-silent", Notice, "A replication source has not made contact for ten minutes",
+        "Check the source. If it is retired, revoke its key.", Replication, "replication.md#check-and-repair"));
+
     public static readonly ProblemKind ReplicationRolledBack = Add(new(
         "replication-rolled-back", Warning, "One end of a replication was restored, rolled back or cloned",
         "Shut down a clone, or follow the message if the copy is the real one.", Replication, "recovery.md#rollbacks-and-clones"));
@@ -283,7 +287,7 @@ public static class ProblemKinds
 
     public static readonly ProblemKind AlertsFail = Add(new(
         "alerts-fail", Notice, "An alert target does not accept messages",
-        "Repair the target or its settings, and test it.", Status, "alerts.md#when-a-target-fails")
+        "Repair the target or its settings, and test it.", "s3d admin alert list", "alerts.md#when-a-target-fails")
     { Delay = Minutes });
 
     // Keys, settings and jobs

@@ -24,7 +24,7 @@ internal static class ProblemLines
         }
     }
 
-    private static string Times(Problem problem)
+    public static string Times(Problem problem)
         => (problem.Since is { } since ? $" since {TimeText.FormatMinute(since)}" : "")
             + (problem.AcknowledgedUntil is { } until ? $", acknowledged until {TimeText.FormatMinute(until)}" : "");
 }

@@ -34,6 +34,8 @@ internal sealed record NodeContext(
 
     public CurrentCluster Cluster { get; } = new(Plan, Membership, Node);
 
+    public NodeStatusSource Status => field ??= new(Cluster, Node);
+
     /// <summary>The names of the nodes and disks now.</summary>
     public ClusterNames Names => ClusterNames.Of(Cluster, Node);
 

@@ -1,4 +1,5 @@
 using Predastore.Host.Features.Access;
+using Predastore.Host.Features.Alerts;
 using Predastore.Host.Features.Backups;
 using Predastore.Host.Features.Buckets;
 using Predastore.Host.Features.Certificates;
@@ -40,6 +41,7 @@ internal static class NodeFeatures
             new BackupFeature(node),
             new DamageFeature(node),
             new NatsFeature(node),
+            new AlertFeature(node),
             new MonitoringFeature(node),
         ];
     }

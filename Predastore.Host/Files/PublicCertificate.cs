@@ -25,6 +25,9 @@ internal sealed partial class PublicCertificate
 
     public DateTimeOffset Ends => Context.TargetCertificate.NotAfter.ToUniversalTime();
 
+    /// <summary>The earliest end, also of the certificates for other host names.</summary>
+    public DateTimeOffset FirstEnd => _others.Select(other => other.FirstEnd).Append(Ends).Min();
+
     private SslStreamCertificateContext Context => _loaded.Context;
 
     /// <summary>The certificate for a client that dials a name or an address.</summary>

@@ -27,7 +27,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private readonly NodeContext _context;
     private readonly ClusterNode _node;
     private readonly NodeFeature[] _features;
-    private readonly NodeStatusSource _status;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Readiness _readiness = new(TimeProvider.System);
     private volatile bool _hasBeenReady;
@@ -37,7 +36,6 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     private RunningNode(NodeContext context)
     {
         (_context, _node, _features) = (context, context.Node, NodeFeatures.Of(context));
-        _status = new NodeStatusSource(context.Cluster, _node);
         _node.Reports.AddProblems(() => [.. _features.SelectMany(feature => feature.Problems())]);
         Completion = Task.WhenAny(_features.Select(feature => feature.Failure).OfType<Task>().Append(_node.Completion)).Unwrap();
     }
@@ -108,9 +106,9 @@ internal sealed partial class RunningNode : IRunningNode, INodeHealth
     // A node that is cut off from the disks still serves what it can to clients that come anyway.
     public bool TellReady() => _readiness.Tell(IsReady && !_node.Topology.Links.IsOutdone);
 
-    public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, _status, cancel);
+    public Task<string> DescribeRewindAsync(CancellationToken cancel) => RewindBanner.ReadAsync(_node, _context.Status, cancel);
 
-    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => _status.GetAsync(cancel);
+    public Task<ClusterStatus> StatusAsync(CancellationToken cancel) => _context.Status.GetAsync(cancel);
 
     public async ValueTask DisposeAsync()
     {

@@ -109,7 +109,9 @@ internal static class ClusterStatusOf
             Stopping = report?.Stopping == true,
             MaintenanceUntil = RedundancyStatusOf.MaintenanceUntil(number, inputs),
             ClockAheadMs = inputs.ClocksAheadMs.TryGetValue(number, out long ahead) ? ahead : null,
-            CertificateEnds = report?.CertificateEndsMs is > 0 and var ends ? DateTimeOffset.FromUnixTimeMilliseconds(ends) : null,
+            CertificateEnds = new[] { report?.CertificateEndsMs, report?.S3CertificateEndsMs }.Where(ms => ms > 0).Min() is { } ends
+                ? DateTimeOffset.FromUnixTimeMilliseconds(ends)
+                : null,
             Jobs = report?.Jobs is { Count: > 0 } jobs ? [.. jobs.Select(Job)] : null,
         };
     }

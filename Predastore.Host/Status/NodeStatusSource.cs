@@ -17,15 +17,24 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
     // As long as for the other rows: a status must come quickly also while the metadata group is away.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    public async Task<ClusterStatus> GetAsync(CancellationToken cancel)
+    private volatile Survey? _survey;
+
+    public async Task<ClusterStatus> GetAsync(CancellationToken cancel) => (await ReadAsync(TimeSpan.Zero, cancel)).Status;
+
+    /// <param name="surveyAgeMax">How old the measurement of the directories may be, while no disk lacks space.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    public async Task<(ClusterStatus Status, StatusInputs Inputs)> ReadAsync(TimeSpan surveyAgeMax, CancellationToken cancel)
     {
         ClusterMap map = current.Now;
         Task<QueryResult?> rows = RowsAsync(cancel);
         Task<ReplicationReport?> replication = ReplicationAsync(cancel);
         Task<RewindTotals?> rewind = RewindAsync(cancel);
-        Task<IReadOnlyDictionary<uint, SpaceReport>> surveys = node.Space.AllAsync(cancel);
+        Survey? kept = _survey is { } last && TimeProvider.System.GetElapsedTime(last.At) < surveyAgeMax ? last : null;
+        Task<Survey> survey = kept is null ? SurveyAsync(cancel) : Task.FromResult(kept);
         NodeReport?[] answers = await Task.WhenAll(map.Nodes.Select(number => node.Reports.OfAsync(number, cancel)));
         Dictionary<uint, NodeReport> reports = answers.OfType<NodeReport>().ToDictionary(report => report.Node);
+        if (kept is not null && reports.Values.Any(StatusInputs.LacksSpace))
+            survey = SurveyAsync(cancel);
         var inputs = new StatusInputs
         {
             Node = node.Node,
@@ -34,7 +43,7 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
             LastSeen = node.Reports.LastSeen,
             Reports = reports,
             LastReports = [.. node.Reports.Last],
-            Surveys = await surveys,
+            Surveys = (await survey).Reports,
             Topology = node.Topology.View,
             Responding = [.. map.Nodes.Where(node.Topology.Responds)],
             ClocksAheadMs = node.ClocksAhead.ToDictionary(clock => clock.Key, clock => (long)clock.Value.TotalMilliseconds),
@@ -43,8 +52,12 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
             Rewind = await rewind,
             Now = TimeProvider.System.GetUtcNow(),
         };
-        return ClusterStatusOf.Make(map, inputs, node.Transports);
+        ClusterStatus status = ClusterStatusOf.Make(map, inputs, node.Transports);
+        return (status with { Problems = node.Problems.WithTimes(status.Problems!, inputs.Now) }, inputs);
     }
+
+    private async Task<Survey> SurveyAsync(CancellationToken cancel)
+        => _survey = new Survey(TimeProvider.System.GetTimestamp(), await node.Space.AllAsync(cancel));
 
     private async Task<QueryResult?> RowsAsync(CancellationToken cancel)
     {
@@ -114,4 +127,6 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
         }));
         return files;
     }
+
+    private sealed record Survey(long At, IReadOnlyDictionary<uint, SpaceReport> Reports);
 }

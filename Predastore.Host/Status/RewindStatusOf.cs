@@ -1,5 +1,4 @@
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Nodes;
 using Predastore.Actors.Problems;
 using Predastore.Actors.Rewind;
 using Predastore.Host.Client;
@@ -51,8 +50,7 @@ internal static class RewindStatusOf
                 Subject, $"The same is pending for {Plural.Count(more, "more bucket")}: see 's3d admin rewind status'.");
         }
 
-        if (totals.LockedRows > 0 && inputs.Reports.Values.Any(report => report.Replica is { Full: true }
-            || report.Storages.Any(disk => disk.Space is DiskStates.Low or DiskStates.Full)))
+        if (totals.LockedRows > 0 && inputs.Reports.Values.Any(StatusInputs.LacksSpace))
         {
             yield return ProblemKinds.RewindHoldsSpace.Of(
                 Subject,

@@ -79,6 +79,10 @@ internal sealed record StatusInputs
     /// <summary>The names of the nodes and disks.</summary>
     public ClusterNames NamesIn(ClusterMap map) => new(map, Facts, Reports.Values.UnionBy(LastReports, report => report.Node));
 
+    /// <summary>True if a data disk of a node is low on space, or its metadata disk is full.</summary>
+    public static bool LacksSpace(NodeReport report)
+        => report.Replica is { Full: true } || report.Storages.Any(disk => disk.Space is DiskStates.Low or DiskStates.Full);
+
     /// <summary>True if this very replica answers and takes part: a new one in an emptied folder of its node is another.</summary>
     public bool Votes(ReplicaId voter) => Reports.TryGetValue(voter.Node, out NodeReport? report)
         ? report.Replica is { } replica && replica.Incarnation == voter.Incarnation && ReplicaRoles.Votes(replica.Role)

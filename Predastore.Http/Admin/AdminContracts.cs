@@ -17,6 +17,7 @@ public static class AdminContracts
 
     private static AdminContract[] Declared() =>
     [
+        .. Alerts.AlertActions.All, .. Problems.ProblemActions.All,
         .. Backups.BackupActions.All, .. Census.CensusActions.All, .. Codes.CodeActions.All,
         .. Compression.CompressionActions.All, .. Events.EventActions.All, .. Exposure.PublicAccessActions.All,
         .. Ldap.LdapActions.All, .. MasterKeys.MasterKeyActions.All, .. Migration.MigrationActions.All, .. Nodes.NodeActions.All,

@@ -144,7 +144,7 @@ public sealed record NodeStatus(uint Node, string Host, IReadOnlyList<string> Ro
     /// <summary>Its clock offset from the responding node; null for that node itself, and if the node is unreachable.</summary>
     public long? ClockAheadMs { get; init; }
 
-    /// <summary>When its certificate expires.</summary>
+    /// <summary>When the first of its certificates expires, whether it is for clients or for the other nodes.</summary>
     public DateTimeOffset? CertificateEnds { get; init; }
 
     /// <summary>Its background jobs, sorted by name; null if the node is unreachable or too old to report them.</summary>

@@ -13,6 +13,18 @@ internal static class ReplicationProblems
 {
     private const int LagSecondsMax = 300;
 
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(10);
+
+    /// <summary>A standby has its own problem for a silent primary.</summary>
+    public static IEnumerable<Problem> Silent(IEnumerable<IncomingReplication> incoming, DateTimeOffset now)
+        => from one in incoming
+           where !one.Site
+           group one.Heard by one.Key into source
+           let heard = source.Max()
+           where now - heard > SilenceMax
+           select ReplicationSilent.Of(
+               $"replication key {source.Key}", $"The source with the key {source.Key} was last heard at {TimeText.Format(heard!.Value)}.");
+
     public static IEnumerable<Problem> Of(ReplicationStreamRow[] streams, ReplicationRows rows)
     {
         OutgoingReplication total = ReplicationViews.Outgoing(streams, rows, sum: true);

@@ -27,9 +27,10 @@ public static class ReplicationViews
             .. SharedTargets.Warnings(rows).Select(text => ProblemKinds.ReplicationShared.Of("replication", text)),
         ];
 
-        return new ReplicationReport(outgoing, Incoming(rows, sums), [.. problems.Select(problem => problem.Message)])
+        var incoming = Incoming(rows, sums);
+        return new ReplicationReport(outgoing, incoming, [.. problems.Select(problem => problem.Message)])
         {
-            Problems = problems,
+            Problems = [.. problems, .. ReplicationProblems.Silent(incoming, TimeOf(rows.ReadMs))],
             Site = site.Row.Role == SiteRole.SiteNone
                 ? null
                 : new ReplicationSite(site.RoleName, site.Row.Era, site.Row.Remote, site.UntilMs is { } ms ? TimeOf(ms) : null),

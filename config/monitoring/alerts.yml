@@ -1,4 +1,5 @@
-# Alert rules for Prometheus. docs/reference/metrics.md describes each alert and what to do about it.
+# Alert rules for Prometheus. docs/reference/metrics.md describes those of the first group, and
+# docs/guides/troubleshooting.md those of the second.
 groups:
   - name: predastore
     rules:
@@ -11,16 +12,7 @@ groups:
           summary: "Node {{ $labels.instance }} is down"
           description: "Prometheus cannot scrape the node. Another node failure may cause an outage. Run 's3d status'."
 
-      - alert: PredastoreDiskFailed
-        expr: predastore_disk_state{state=~"failed|offline"} == 1
-        for: 5m
-        labels:
-          severity: critical
-        annotations:
-          summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is {{ $labels.state }}"
-          description: "The disk accepts no writes, and reads use the other disks. Check the disk, and replace it if it has failed."
-
-      - alert: PredastoreDiskFull
+      - alert: PredastoreDiskFillsUp
         expr: |
           predastore_disk_free_bytes / predastore_disk_size_bytes < 0.15
             or predict_linear(predastore_disk_free_bytes[2d], 5 * 86400) < 0
@@ -28,8 +20,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is nearly full"
-          description: "Less than 15 % is free, or the disk will be full within 5 days. At 5 % it rejects writes. Delete objects or add disks."
+          summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is filling up"
+          description: "Less than 15 % is free, or the disk will be full within 5 days. Delete objects or add disks."
 
       - alert: PredastoreNoStableLeader
         expr: predastore_raft_has_leader == 0 or increase(predastore_raft_leader_changes_total[15m]) >= 4
@@ -72,70 +64,6 @@ groups:
           summary: "The p99 disk sync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           description: "The slow disk is disk {{ $labels.storage }}, or the metadata disk if no ID is shown. Uploads wait for it."
 
-      # An average, because a node or disk that is slow only under load is tried again from time to time.
-      - alert: PredastoreSlowNodeAvoided
-        expr: max by (job, peer) (avg_over_time(predastore_peer_slow[5m])) > 0.5
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Node {{ $labels.peer }} is much slower than the other nodes"
-          description: "Requests avoid it where redundancy allows. Check its CPU, memory and network."
-
-      - alert: PredastoreSlowDiskAvoided
-        expr: avg_over_time(predastore_disk_slow[5m]) > 0.5
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Disk {{ $labels.storage }} on {{ $labels.instance }} is much slower than the other disks"
-          description: "Requests avoid it where redundancy allows. Check the disk, and replace it if it stays slow."
-
-      - alert: PredastoreDataAtRisk
-        expr: predastore_heal_backlog_objects > 0 or time() - predastore_scrub_last_completed_timestamp_seconds > 35 * 86400
-        for: 1h
-        labels:
-          severity: warning
-        annotations:
-          summary: "Objects have been waiting for healing for an hour, or a disk has not been scrubbed for five weeks"
-          description: "Objects that are waiting for healing have reduced redundancy."
-
-      - alert: PredastoreCertificateEnds
-        expr: predastore_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        for: 1h
-        labels:
-          severity: warning
-        annotations:
-          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Renew it. Once it expires, clients and other nodes reject the node."
-
-      - alert: PredastoreClockDiffers
-        expr: abs(predastore_clock_skew_seconds) > 5
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The clocks of {{ $labels.instance }} and node {{ $labels.peer }} differ by {{ $value | humanizeDuration }}"
-          description: "A node rejects signed requests when its clock is off by 15 minutes. Check NTP."
-
-      - alert: PredastoreJobFails
-        expr: predastore_job_failing == 1
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The background job {{ $labels.job_name }} on {{ $labels.instance }} has been failing for 10 minutes"
-          description: "The node keeps retrying the job. 's3d status' shows the last error."
-
-      - alert: PredastoreEventsWait
-        expr: max by (job, target) (predastore_events_oldest_age_seconds) > 600
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Events have been queued for the target {{ $labels.target }} for {{ $value | humanizeDuration }}"
-          description: "They are sent when the target accepts them again. A full queue drops its oldest events."
-
       # The count moves with the leader, so compare the maximum over all nodes.
       - alert: PredastoreEventsDropped
         expr: max by (job, target) (predastore_events_dropped_total) > min by (job, target) (min_over_time(predastore_events_dropped_total[1h]))
@@ -145,102 +73,470 @@ groups:
           summary: "Events for the target {{ $labels.target }} were dropped within the last hour"
           description: "The target has missed some changes."
 
-      - alert: PredastoreBackupOld
-        expr: >-
-          min by (job) (predastore_backup_age_seconds and predastore_backup_interval_seconds > 0)
-          > 2 * max by (job) (predastore_backup_interval_seconds)
+      - alert: PredastoreProblemsUnknown
+        expr: count by (job) (predastore_node_ready) unless count by (job) (predastore_health)
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: "The last successful backup is {{ $value | humanizeDuration }} old"
-          description: "If the cluster is lost now, everything written since that backup is lost."
+          summary: "No node reports the problems of the cluster"
+          description: "The rules for problems cannot fire. Scrape every node, and run version 0.6.0 or later on all of them."
+
+  # The rest is generated from the table of problems.
+  - name: predastore-problems
+    rules:
+      - alert: PredastoreQuorumLost
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="quorum-lost"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The metadata has lost its quorum: {{ $labels.subject }}"
+          description: "Start s3d on the hosts that are named, or repair the network to them. Recover only if their metadata is lost for good. Next: s3d status --verbose"
+
+      - alert: PredastoreMaintenance
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="maintenance"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host is in maintenance mode: {{ $labels.subject }}"
+          description: "End the maintenance when the host is back. Next: s3d status --verbose"
+
+      - alert: PredastoreHostOffline
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="host-offline"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A host does not respond: {{ $labels.subject }}"
+          description: "Start s3d on that host, for example with 'systemctl start predastore'. If the host is lost, replace it. Next: s3d status --verbose"
+
+      - alert: PredastoreLinkBroken
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="link-broken"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A running host cannot be reached on one of its ports: {{ $labels.subject }}"
+          description: "Allow that port in the firewalls, in both directions. For an MTU of 1500, 'ping -M do -s 1472 HOST' must work. Next: s3d status --verbose"
+
+      - alert: PredastoreHostUnreachable
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="host-unreachable"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A running host is not a full member of the cluster: {{ $labels.subject }}"
+          description: "Check the connections to its peer port, and its log. Next: s3d status --verbose"
+
+      - alert: PredastoreSlowNodeAvoided
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="host-slow"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host is much slower than the others: {{ $labels.subject }}"
+          description: "Check it for swapping, CPU load and network errors. If it is merely far away, raise the threshold. Next: s3d admin trace --slower 100ms"
+
+      - alert: PredastoreClockDiffers
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="clock-differs"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of a host differs from the others: {{ $labels.subject }}"
+          description: "Synchronize it with NTP. From 15 minutes on, the host rejects signed requests. Next: s3d status --verbose"
+
+      - alert: PredastoreCertificateEnds
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="certificate-expiring"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate expires soon, or has expired: {{ $labels.subject }}"
+          description: "Replace the certificate and its key in their files. The node loads them without a restart. Next: s3d status --verbose"
+
+      - alert: PredastoreDiskFailed
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disk-failed"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A disk has failed: {{ $labels.subject }}"
+          description: "If the disk was only unmounted, mount it again. Otherwise mount an empty disk at the same path, make the user of the server its owner, and confirm the replacement. Next: s3d admin disk list"
+
+      - alert: PredastoreDiskFull
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disk-full"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A disk is full, or nearly full: {{ $labels.subject }}"
+          description: "Delete objects or other files on its file system, or add a disk. Next: s3d admin usage"
+
+      - alert: PredastoreSlowDiskAvoided
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disk-slow"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A disk is much slower than the others: {{ $labels.subject }}"
+          description: "Check its SMART values, and replace it if it stays slow. If it is merely an HDD among SSDs, raise the threshold. Next: s3d admin trace --slower 100ms"
+
+      - alert: PredastoreDirectoryUnused
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="directory-unused"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host does not use a directory as its command line says: {{ $labels.subject }}"
+          description: "Correct the mount or the command line as the message says, and restart the host. Next: s3d admin disk list"
+
+      - alert: PredastoreReplicaFailed
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replica-failed"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A metadata replica has stopped: {{ $labels.subject }}"
+          description: "Check the drive that holds it, and the log of its host. Next: s3d status --verbose"
+
+      - alert: PredastoreNoLeader
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="no-leader"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The metadata group has no leader, or does not respond: {{ $labels.subject }}"
+          description: "Look for offline replicas, slow metadata disks and packet loss. Next: s3d status --verbose"
+
+      - alert: PredastoreMetadataDiskFull
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="metadata-disk-full"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of a metadata replica is full: {{ $labels.subject }}"
+          description: "Free some space on its file system, or move the metadata to a larger one. Next: s3d admin usage"
 
       - alert: PredastoreMetadataDiverged
-        expr: max by (job) (predastore_metadata_diverged_replicas) > 0
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="metadata-diverged"}[2m])) == 1
         labels:
           severity: critical
         annotations:
-          summary: "The metadata replicas differ"
-          description: "A node may give wrong responses, and deletions free no space. 's3d status' names the replica to replace."
+          summary: "The metadata replicas differ: {{ $labels.subject }}"
+          description: "Check that the replica is being replaced. Until then, deletions free no space. Next: s3d admin recovery status"
 
-      - alert: PredastoreRecoveryWaiting
-        expr: max by (job) (predastore_recovery_waiting) == 1
-        for: 10m
+      - alert: PredastoreVotersMissing
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="voters-missing"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "Work is paused after a restore, a rollback or a clock jump"
-          description: "Expiration, replication and backups may be suspended. Run 's3d admin recovery status'."
+          summary: "Voters of the metadata group are missing: {{ $labels.subject }}"
+          description: "Bring their hosts back. A new replica becomes a voter by itself once it has caught up. Next: s3d status --verbose"
 
-      - alert: PredastoreReplicationLags
-        expr: max by (job, remote) (predastore_replication_lag_seconds) > 600
-        for: 5m
+      - alert: PredastoreReplicaWaiting
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replica-waiting"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "Replication to {{ $labels.remote }} is {{ $value | humanizeDuration }} behind"
-          description: "If this cluster is lost now, the changes of that period may be lost. The backlog is never dropped."
+          summary: "A metadata replica is not a member of the metadata group: {{ $labels.subject }}"
+          description: "Wait until the cluster adds it. If that does not happen, add the node yourself. Next: s3d status --verbose"
 
-      - alert: PredastoreReplicationBlocked
-        expr: max by (job, remote) (predastore_replication_blocked_buckets) > 0
-        for: 5m
+      - alert: PredastoreMetadataNotRedundant
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="metadata-not-redundant"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "Replication of {{ $value }} buckets to {{ $labels.remote }} is blocked"
-          description: "The target is unreachable or rejects all changes. They stay queued until it accepts them."
+          summary: "One failure can take the metadata offline: {{ $labels.subject }}"
+          description: "Add hosts or a witness, or keep the metadata on mirrored disks and schedule backups. Next: s3d status --verbose"
 
-      - alert: PredastoreReplicationFails
-        expr: max by (job, remote) (predastore_replication_failing_versions) > 0
-        for: 15m
+      - alert: PredastoreMetadataCopiesMissing
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="metadata-copies-missing"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} versions cannot be replicated to {{ $labels.remote }}"
-          description: "They are retried indefinitely. Replication of other versions continues."
+          summary: "Copies of the metadata on the data disks are missing: {{ $labels.subject }}"
+          description: "Bring offline disks back, or free some space. The nodes then write the copies. Next: s3d admin disk list"
 
-      - alert: PredastoreReplicationDiffers
-        expr: max by (job, remote) (predastore_replication_differences) > 0
-        for: 1m
+      - alert: PredastoreDisksOffline
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disks-offline"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "The last verification of {{ $labels.remote }} left {{ $value }} differences"
-          description: "Resending cannot repair them: the versions were changed on the target, or are damaged."
+          summary: "Objects have less redundancy, because disks are offline: {{ $labels.subject }}"
+          description: "Bring the disks back, or replace them. Until then, restart no other host. Next: s3d admin disk list"
 
-      - alert: PredastoreReplicationSilent
-        expr: min by (job, source) (predastore_replication_incoming_silence_seconds) > 600
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "No contact from the replication source {{ $labels.source }} for {{ $value | humanizeDuration }}"
-          description: "The source is down, unreachable or paused. Its newer changes have not been replicated to this cluster."
-
-      - alert: PredastoreRewindUnlocking
-        expr: max by (job) (predastore_rewind_pending_changes) > 0
+      - alert: PredastoreUploadsFail
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="uploads-fail"}[2m])) == 1
         labels:
           severity: critical
         annotations:
-          summary: "The locked rewind window of {{ $value }} buckets is about to be unlocked or shortened"
-          description: "The change takes effect after one window. If nobody intended it, an administrator key may be stolen."
+          summary: "Too few disks work for uploads: {{ $labels.subject }}"
+          description: "Bring a disk or a host back, or replace one. Next: s3d admin disk list"
+
+      - alert: PredastoreDisksHealing
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disks-healing"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Disks are being filled after a replacement: {{ $labels.subject }}"
+          description: "Wait, and restart no other host until they are complete. Next: s3d status --verbose"
+
+      - alert: PredastoreObjectsAtRisk
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="objects-at-risk"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Objects survive fewer failures than new ones: {{ $labels.subject }}"
+          description: "Keep all hosts running until healing, rebalancing or re-encoding has finished. Next: s3d status --verbose"
+
+      - alert: PredastoreDataAtRisk
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="heal-backlog"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Objects are waiting to be healed: {{ $labels.subject }}"
+          description: "Make sure that enough disks work and have space. Next: s3d status --verbose"
+
+      - alert: PredastoreSchemeTooWeak
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="scheme-too-weak"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "New objects cannot survive the loss of a host: {{ $labels.subject }}"
+          description: "Finish adding the hosts, or change the erasure coding scheme. Next: s3d status --verbose"
+
+      - alert: PredastoreScrubOverdue
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="scrub-overdue"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A disk has not been scrubbed for five weeks: {{ $labels.subject }}"
+          description: "Start a scrub, and let the host run until it has finished. Next: s3d admin disk scrub"
 
       - alert: PredastoreGarbageBacklog
-        expr: |
-          max by (job) (predastore_garbage_backlog_bytes) / sum by (job) (max by (job, use) (predastore_space_bytes)) > 0.05
-        for: 30m
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="garbage-backlog"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "Uncollected garbage takes {{ $value | humanizePercentage }} of the disks"
-          description: "Deleted data is not being removed. Check for offline nodes, long backups and paused jobs."
+          summary: "Deleted data is not being removed: {{ $labels.subject }}"
+          description: "Look for offline hosts, long backups and paused jobs. Next: s3d status --verbose"
+
+      - alert: PredastoreBackupOld
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="backup-failed"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The scheduled backup has failed, or is overdue: {{ $labels.subject }}"
+          description: "Repair the cause, such as a repository that is missing or full. The backup is tried again within five minutes. Next: s3d admin backup status"
+
+      - alert: PredastoreBackupWaiting
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="backup-waiting"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The scheduled backup is paused, or lacks migrated objects: {{ $labels.subject }}"
+          description: "Finish the upgrade or the recovery, and keep a migration source until a backup has its objects. Next: s3d admin backup status"
+
+      - alert: PredastoreRestored
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="restored"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The metadata was restored within the last day: {{ $labels.subject }}"
+          description: "Check which objects are missing. Next: s3d admin fsck"
+
+      - alert: PredastoreRecoveryWaiting
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="recovery-waiting"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Work is paused after a restore or a rollback: {{ $labels.subject }}"
+          description: "Unless this is a test copy, finish the steps after a recovery. Next: s3d admin recovery status"
+
+      - alert: PredastoreClockJumped
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="clock-jumped"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock has jumped, or timestamps are in the future: {{ $labels.subject }}"
+          description: "Correct the clock, or accept it if it is right. Next: s3d admin recovery status"
+
+      - alert: PredastoreRewindUnlocking
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="rewind-unlocking"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A locked rewind window is about to be unlocked or shortened: {{ $labels.subject }}"
+          description: "If nobody intended that, an administrator key may be stolen. Replace the keys, and lock the window again. Next: s3d admin rewind status"
+
+      - alert: PredastoreRewindHoldsSpace
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="rewind-holds-space"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Locked rewind history keeps a disk full: {{ $labels.subject }}"
+          description: "Add disks, or wait until the history expires. Next: s3d admin rewind status"
 
       - alert: PredastoreRewindEvicted
-        expr: max by (job) (predastore_rewind_evicted_buckets) > 0
-        for: 15m
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="rewind-evicted"}[2m])) == 1
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} buckets have a shorter rewind window than is set"
-          description: "Their oldest history was evicted, because a disk is low on space or the history outgrew its bucket."
+          summary: "A rewind window is shorter than its setting: {{ $labels.subject }}"
+          description: "Add disks, raise the size limit of the history, or shorten the window. Next: s3d admin rewind status"
+
+      - alert: PredastoreSiteNeedsDecision
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="site-needs-decision"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A pair of sites waits for a failover, a rejoin or a comparison: {{ $labels.subject }}"
+          description: "Decide which site is the primary, and run the command that the message names on that site. Next: s3d admin site status"
+
+      - alert: PredastoreStandbyStalled
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="standby-stalled"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The primary and the standby site have lost contact: {{ $labels.subject }}"
+          description: "Start the other site, or repair the network to it. Replication then catches up by itself. Next: s3d admin site status"
+
+      - alert: PredastoreSitesDiffer
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="sites-differ"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby could not serve as the primary does: {{ $labels.subject }}"
+          description: "Give both sites the settings that the message names. Next: s3d admin site status"
+
+      - alert: PredastoreReplicationPaused
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-paused"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication is paused: {{ $labels.subject }}"
+          description: "Resume it. The changes stay queued until then. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationBlocked
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-blocked"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A replication target is unreachable, or rejects a whole bucket: {{ $labels.subject }}"
+          description: "Repair the cause at the target. The changes stay queued until it accepts them. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationFails
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-fails"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Some versions cannot be replicated: {{ $labels.subject }}"
+          description: "Repair the cause that the replication status gives for each version. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationLags
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-lags"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Replication is more than five minutes behind: {{ $labels.subject }}"
+          description: "Without an error in the replication status, the bandwidth is too low. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationDiffers
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-differs"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A verification found differences that resending cannot repair: {{ $labels.subject }}"
+          description: "Repair the versions that the findings list, and verify again. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationSilent
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-silent"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A replication source has not made contact for ten minutes: {{ $labels.subject }}"
+          description: "Check the source. If it is retired, revoke its key. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationRolledBack
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-rolled-back"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "One end of a replication was restored, rolled back or cloned: {{ $labels.subject }}"
+          description: "Shut down a clone, or follow the message if the copy is the real one. Next: s3d admin replication status"
+
+      - alert: PredastoreReplicationTargetShared
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replication-target-shared"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Several sources replicate to one bucket: {{ $labels.subject }}"
+          description: "Remove all sources but one, or allow the sharing. Next: s3d admin replication status"
+
+      - alert: PredastoreMigrationStalled
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="migration-stalled"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A migration or an import cannot use its source: {{ $labels.subject }}"
+          description: "Start the source, or repair its address and its key. Next: s3d admin migrate status"
+
+      - alert: PredastoreEventsWait
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="events-wait"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Events have waited ten minutes for their target: {{ $labels.subject }}"
+          description: "Repair the target. A full queue drops its oldest events. Next: s3d admin events list"
+
+      - alert: PredastoreAlertsFail
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="alerts-fail"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "An alert target does not accept messages: {{ $labels.subject }}"
+          description: "Repair the target or its settings, and test it. Next: s3d admin alert list"
+
+      - alert: PredastoreMasterKeyNotSaved
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="master-key-not-saved"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The master key is not saved outside the cluster: {{ $labels.subject }}"
+          description: "Copy the key file to a safe place, and confirm that. No backup can be restored without it. Next: s3d admin master-key list"
+
+      - alert: PredastoreMasterKeyMissing
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="master-key-missing"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A key file lacks a master key that the cluster needs: {{ $labels.subject }}"
+          description: "Replace it with the key file of another host, or with your saved copy. Next: s3d admin master-key list"
+
+      - alert: PredastoreVaultFails
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="vault-fails"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A host cannot use its Vault, now or soon: {{ $labels.subject }}"
+          description: "Unseal Vault, or renew the token of the host. Next: s3d status --verbose"
+
+      - alert: PredastoreSettingsWrong
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="settings-wrong"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A setting has no effect, or cannot be used: {{ $labels.subject }}"
+          description: "Correct the setting that the message names. Next: s3d admin settings show"
+
+      - alert: PredastoreChangePending
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="change-pending"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A change of hosts, disks or settings is not complete: {{ $labels.subject }}"
+          description: "It continues by itself while all hosts run. If it does not, the message says what it waits for. Next: s3d status --verbose"
+
+      - alert: PredastoreJobFails
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="job-fails"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A background job is failing: {{ $labels.subject }}"
+          description: "Repair the cause that the message names. The node keeps trying. Next: s3d status --verbose"
+
+      - alert: PredastoreOther
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="other"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node of another version reports a problem: {{ $labels.subject }}"
+          description: "Follow the message, and finish the upgrade. Next: s3d status --verbose"

@@ -169,6 +169,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.RemoveTarget => Outboxes.Remove(_command.RemoveTarget),
             Command.OpOneofCase.SettleEvents => Outboxes.Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Outboxes.Move(_command.MoveOutbox),
+            Command.OpOneofCase.ChangeAlertTarget => AlertTargetCommands.Apply(_context, _command.ChangeAlertTarget),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
             Command.OpOneofCase.ChangeCompression => CompressionCommands.Apply(_context, _command.ChangeCompression),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),

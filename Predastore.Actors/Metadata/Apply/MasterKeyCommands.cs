@@ -65,6 +65,11 @@ internal readonly struct MasterKeyCommands(ApplyContext context)
                 target.Secrets = item.Renewed;
                 _rows.Put(KeySchema.Target(target.Name), target);
             }
+            else if (_rows.AlertTarget(item.AlertTarget) is { } alerts && alerts.Connection.Secrets == item.Blob)
+            {
+                alerts.Connection.Secrets = item.Renewed;
+                _rows.Put(KeySchema.AlertTarget(item.AlertTarget), alerts);
+            }
             else if (new IdentityTables(_rows.Now).Find(item.Kind, item.Identity) is { } identity && identity.Secret == item.Blob)
             {
                 identity.Secret = item.Renewed;

@@ -31,6 +31,7 @@ internal readonly struct OutboxCommands(ApplyContext context)
     public CommandResult Remove(RemoveTarget remove)
     {
         if (_rows.Target(remove.Name) is null) return Refuse(ResultCode.ResultNotFound);
+        if (AlertTargetCommands.RefuseRemoval(_rows, remove.Name) is { } refusal) return refusal;
         OutboxRow outbox = _rows.Outbox(remove.Name)!;
         if (outbox.WaitingCount > 0 && !remove.Force)
         {

@@ -15,7 +15,8 @@ public sealed partial class MetadataQueries
             .SelectMany(key => new[] { key.Id, key.SecretsId })];
         if (former.Count == 0) return result;
         int limit = Limit(query.Limit, RowsMax), scanned = 0;
-        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable, KeySchema.RemoteTable, KeySchema.ReplicationKeyTable])
+        foreach (byte table in (byte[])[KeySchema.BucketTable, KeySchema.IdentityTable, KeySchema.TargetTable,
+            KeySchema.AlertTargetTable, KeySchema.RemoteTable, KeySchema.ReplicationKeyTable])
         {
             if (!query.After.IsEmpty && query.After[0] > table) continue;
             byte[] start = query.After.IsEmpty || query.After[0] < table ? [table] : [.. query.After.Span, 0];
@@ -49,6 +50,12 @@ public sealed partial class MetadataQueries
         {
             TargetRow target = TargetRow.Parser.ParseFrom(value);
             return [new WrappedSecret { Target = target.Name, Blob = target.Secrets }];
+        }
+
+        if (table == KeySchema.AlertTargetTable)
+        {
+            TargetRow target = AlertTargetRow.Parser.ParseFrom(value).Connection;
+            return [new WrappedSecret { AlertTarget = target.Name, Blob = target.Secrets }];
         }
 
         if (table == KeySchema.RemoteTable)

@@ -63,6 +63,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListEvents => Answer(query.ListEvents),
             Query.OpOneofCase.ListOutboxes => AllOutboxes(),
             Query.OpOneofCase.GetDefinition => new QueryResult { Definition = _rows.Definition() },
+            Query.OpOneofCase.ListAlertTargets => ListAlertTargets(),
             Query.OpOneofCase.GetJobCursor => Answer(query.GetJobCursor),
             Query.OpOneofCase.ListMoves => Answer(query.ListMoves),
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
@@ -85,6 +86,13 @@ public sealed partial class MetadataQueries(IKvView view)
     private static QueryResult Refuse(ResultCode code, string message = "") => new() { Code = code, Message = message };
 
     private static int Limit(uint wanted, int max) => wanted == 0 ? max : (int)Math.Min(wanted, (uint)max);
+
+    private QueryResult ListAlertTargets()
+    {
+        List<AlertTargetRow> targets = _rows.AlertTargets();
+        IEnumerable<TargetRow> named = targets.Select(one => one.EventTarget).Distinct().Select(_rows.Target).OfType<TargetRow>();
+        return new() { AlertTargets = new() { Targets = { targets }, EventTargets = { named } } };
+    }
 
     private QueryResult Answer(GetJobCursor query)
         => new() { NextAfter = _rows.JobCursor(query.Name) };

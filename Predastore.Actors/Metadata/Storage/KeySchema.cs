@@ -55,6 +55,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 70 name                                           target of events -> TargetRow
 /// 71 target                                         outbox           -> OutboxRow
 /// 72 target, 00, number 8                           event            -> EventRow
+/// 78 name                                           target of alerts -> AlertTargetRow
 /// 80 name                                           remote           -> RemoteRow
 /// 81 bucket 8                                       move             -> MigrationRow
 /// 82 bucket 8, end of a range of keys               settled range    -> its beginning

@@ -150,6 +150,12 @@ public partial class MetadataReader(IKvView view)
     /// <summary>A target of events.</summary>
     public TargetRow? Target(string name) => Row(KeySchema.Target(name), TargetRow.Parser);
 
+    /// <summary>A target of alerts.</summary>
+    public AlertTargetRow? AlertTarget(string name) => Row(KeySchema.AlertTarget(name), AlertTargetRow.Parser);
+
+    /// <summary>All targets of alerts, by name.</summary>
+    public List<AlertTargetRow> AlertTargets() => Rows([KeySchema.AlertTargetTable], AlertTargetRow.Parser);
+
     /// <summary>The outbox of a target.</summary>
     public OutboxRow? Outbox(string target) => Row(KeySchema.Outbox(target), OutboxRow.Parser);
 

@@ -17,6 +17,8 @@ internal static class AdminCommand
     {
         var admin = new Command("admin", "Manage a running cluster.")
         {
+            ProblemCommands.Create(context),
+            AlertCommands.Create(context),
             NodeCommands.Create(context),
             ReplicaCommands.Create(context),
             StorageCommands.Create(context).WithAlias("storage"),

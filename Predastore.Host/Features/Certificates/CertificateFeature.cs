@@ -26,6 +26,7 @@ internal sealed class CertificateFeature(NodeContext context) : NodeFeature
 
     public override Task OpenAsync(CancellationToken cancel)
     {
+        context.Node.Reports.S3CertificateEnds = () => _public?.FirstEnd;
         Announce();
         return Task.CompletedTask;
     }

@@ -43,6 +43,10 @@ internal sealed class TargetAccess
         };
     };
 
+    /// <summary>A webhook that gets a GET without a body, which all monitoring services accept.</summary>
+    public static IEventSink Heartbeat(TargetRow row, MasterKeys masters)
+        => new WebhookSink(new TargetAccess(row, masters)) { IsHeartbeat = true };
+
     /// <summary>Trusts only the target's own authorities, if it has any; null if only those of the system count.</summary>
     public X509ChainPolicy? Trust() => HttpHandlers.TrustOf(Row.Ca);
 }

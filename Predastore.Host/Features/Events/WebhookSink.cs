@@ -17,6 +17,8 @@ internal sealed class WebhookSink : IEventSink
     private readonly Uri _address;
     private readonly byte[][] _signingKeys;
 
+    public bool IsHeartbeat { get; init; }
+
     public WebhookSink(TargetAccess target)
     {
         (_address, _signingKeys) = (target.Address.Servers[0], [.. KeysOf(target.Secrets.SigningKey)]);
@@ -44,6 +46,8 @@ internal sealed class WebhookSink : IEventSink
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, _address) { Content = new ByteArrayContent(message.Body) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(MediaTypeNames.Application.Json);
+        if (IsHeartbeat)
+            (request.Method, request.Content) = (HttpMethod.Get, null);
         string now = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         request.Headers.Add("webhook-id", message.Id);
         request.Headers.Add("webhook-timestamp", now);

@@ -31,9 +31,10 @@ public sealed partial class AlertFileSpecs
     {
         string manual = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "metrics.md"));
 
-        string[] alerts = [.. Alert().Matches(File.ReadAllText(Path.Combine(Folder, "alerts.yml"))).Select(match => match.Groups[1].Value)];
+        string byHand = File.ReadAllText(Path.Combine(Folder, "alerts.yml")).Split(ProblemReferenceSpecs.RulesMarker)[0];
+        string[] alerts = [.. Alert().Matches(byHand).Select(match => match.Groups[1].Value)];
 
-        Assert.Equal(26, alerts.Length);
+        Assert.Equal(8, alerts.Length);
         Assert.Equal(alerts.Order(), Row().Matches(manual).Select(match => match.Groups[1].Value).Order());
     }
 

@@ -12,6 +12,7 @@ internal sealed partial class ClusterSimulation
     private readonly List<string> _cursors = [""];
     private readonly DefinitionClients _definitions = new();
     private readonly RevokedCallers _callers = new();
+    private readonly AlertTargetClients _alertTargets = new();
     private string _cursorAcknowledged = "";
 
     private async Task WalkerAsync()
@@ -27,6 +28,8 @@ internal sealed partial class ClusterSimulation
                 _ = GuardAsync(Task.WhenAll(_definitions.JoinAsync(gate), _definitions.JoinAsync(gates[0])));
             if (gate.Store.FeatureLevel >= Feature.AuthorizedCommands)
                 _ = GuardAsync(Task.WhenAll(RevokedCallers.ToggleAsync(gates[0]), RevokedCallers.WorkAsync(gate)));
+            if (gate.Store.FeatureLevel >= Feature.Alerts && gates[0].Store.FeatureLevel >= Feature.Alerts)
+                _ = GuardAsync(Task.WhenAll(AlertTargetClients.ToggleAlertsAsync(gate), AlertTargetClients.ReplaceEventsAsync(gates[0])));
             await Task.WhenAny(GuardAsync(MoveCursorAsync(gate, $"step {step}")), gate.Died.Task, Clock.DelayAsync(ClientMsMax));
         }
     }

@@ -74,6 +74,7 @@ internal sealed partial class ClusterSimulation
             HostDurability.Check(uploaded, command.Fence is not null, RingOf(replica)!);
         Compression.Observe(command, answer);
         _callers.CheckApplied(command);
+        _alertTargets.CheckApplied(command);
         if (command.UpdateBucket is { HasCompression: true } update && update.Name == Buckets[0])
             _bucketGeneration++;
         if (Settings.HasRewind)
