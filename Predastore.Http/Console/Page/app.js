@@ -10,6 +10,7 @@ import { bucketsView } from './buckets/buckets.js';
 import { objectsView } from './buckets/objects.js';
 import { searchView } from './buckets/search.js';
 import { versionsView } from './buckets/versions.js';
+import { alertsView } from './cluster/alerts.js';
 import { banner, refreshBanner, watchProblems } from './cluster/banner.js';
 import { eventsView } from './cluster/events.js';
 import { healthView } from './cluster/health.js';
@@ -36,7 +37,7 @@ const VIEWS = {
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
   rewind: rewindView, changes: changesView, undelete: undeleteView, deleted: deletedView,
-  safety: safetyView, backups: backupsView, audit: auditView,
+  safety: safetyView, backups: backupsView, audit: auditView, alerts: alertsView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();
@@ -52,7 +53,11 @@ async function show(isReload = false) {
   main.ariaBusy = 'true';
   // The Health page lists all problems.
   const top = view !== 'health' && banner;
-  if (top) refreshBanner();
+  if (top) {
+    // Without a quorum the view takes long, and the banner says why.
+    if (!banner.isConnected) main.prepend(banner);
+    refreshBanner();
+  }
   let content;
   try {
     content = await VIEWS[view](page, ...parts.map(decodeURIComponent));

@@ -120,6 +120,22 @@ public sealed class ConsoleQuestionSpecs(IamDoor door) : IClassFixture<IamDoor>
         }
     }
 
+    [Fact]
+    public async Task Scan_of_object_acls_should_continue_only_in_its_own_bucket()
+    {
+        await door.S3Async(WireDoor.Main, "PUT", "/scanned");
+        await (door.Door.Call("PUT", "/scanned/b") with { Headers = [("x-amz-acl", "public-read")] }).DoneAsync();
+
+        Assert.Equal("public", (string?)(await AskAsync(WireDoor.Main, "exposure", After("scanned", "a")))[0]!["access"]);
+        Assert.Equal("private", (string?)(await AskAsync(WireDoor.Main, "exposure", After("scanned", "c")))[0]!["access"]);
+        Assert.Equal(HttpStatusCode.BadRequest, (await SendAsync(WireDoor.Main, "exposure", After("other", "a"))).Status);
+
+        static JsonNode After(string bucket, string key) => JsonNode.Parse($$"""
+            {"buckets": ["scanned"], "deep": true, "after": {"bucket": "{{bucket}}", "key": "{{key}}", "soFar": {"scanned": 20000,
+             "complete": false, "current": 0, "noncurrent": 0, "replicas": 0, "editedReplicas": 0, "examples": []} } }
+            """)!;
+    }
+
     private async Task<AccessKey> UserAsync(string statements)
     {
         string name = Guid.NewGuid().ToString();

@@ -4,7 +4,7 @@ import { mayOpen } from '../api/routes.js';
 import { el, fill, href } from '../ui/dom.js';
 import { count } from '../ui/format.js';
 import { notice } from '../ui/messages.js';
-import { problemsOf, toneOf } from './problems.js';
+import { causesOf, toneOf } from './problems.js';
 
 /** @import { Status } from './problems.js' */
 
@@ -42,7 +42,7 @@ export function watchProblems() {
 
 /** @param {Status} status */
 function showWorst(status) {
-  const open = problemsOf(status).filter(one => one.severity !== 'notice' && !one.acknowledgedUntil);
+  const open = causesOf(status).filter(one => !one.acknowledgedUntil);
   if (open.length === 0) {
     fill(banner);
     return;

@@ -19,7 +19,7 @@ export async function healthView(page) {
   const { pause, content } = await live(page, REFRESH_MS, async () => {
     status = await readStatus(page.signal);
     const moves = status.raft.leader ? await moveCards(page.signal) : [];
-    return [verdict(status), problemsCard(status), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
+    return [verdict(status), problemsCard(status, page.reload), tiles(status), moves, nodes(status), disks(status), space(status.space), redundancy(status),
       healing(status)];
   });
   return [heading('Health', { about: `Cluster ${status.cluster}, as ${nodeName(status, status.answeredBy)} sees it.`, actions: pause }), content];

@@ -1,8 +1,11 @@
 // The problems of the cluster, as the Health page lists them.
-import { badge, card } from '../ui/layout.js';
-import { copyCommand } from '../ui/controls.js';
+import { admin } from '../api/client.js';
+import { may } from '../api/routes.js';
+import { button, copyCommand, field } from '../ui/controls.js';
+import { formDialog } from '../ui/dialogs.js';
 import { el } from '../ui/dom.js';
 import { count, time } from '../ui/format.js';
+import { badge, card } from '../ui/layout.js';
 
 /**
  * @typedef {{ code: string, severity: string, subject: string, message: string, command?: string, advice?: string,
@@ -23,6 +26,10 @@ const SEVERITIES = {
   down: ['bad', 'The cluster is down'],
 };
 
+const HOUR_SECONDS = 3600;
+const TIMES = Object.entries({ '1 hour': 1, '4 hours': 4, '1 day': 24, '3 days': 72, '7 days': 168, '30 days': 720 })
+  .map(([label, hours]) => [String(hours * HOUR_SECONDS), label]);
+
 /** @param {string} severity */
 const rankOf = severity => Object.keys(SEVERITIES).indexOf(severity);
 
@@ -33,7 +40,7 @@ export const toneOf = severity => (SEVERITIES[severity] ?? SEVERITIES.critical)[
  * The worst first. An older node has only warnings, and their severity is known only for all together.
  * @type {(status: Status) => Problem[]}
  */
-export function problemsOf({ health, warnings, problems }) {
+function problemsOf({ health, warnings, problems }) {
   if (problems) return problems;
   const all = warnings.map(message => ({ code: '', severity: 'warning', subject: '', message }));
   return rankOf(health) > rankOf('warning')
@@ -41,9 +48,15 @@ export function problemsOf({ health, warnings, problems }) {
     : all;
 }
 
+/**
+ * Without notices, and without effects: a cause is as severe as its worst effect, and is acknowledged in their place.
+ * @param {Status} status
+ */
+export const causesOf = status => problemsOf(status).filter(one => one.severity !== 'notice' && !one.cause);
+
 /** @param {Status} status */
 export function headlineOf(status) {
-  const real = problemsOf(status).filter(one => one.severity !== 'notice');
+  const real = causesOf(status);
   const worst = real.reduce((most, { severity }) => (rankOf(severity) > rankOf(most) ? severity : most), status.health);
   const known = real.filter(one => one.acknowledgedUntil).length;
   const [tone, title] = SEVERITIES[worst] ?? SEVERITIES.critical;
@@ -52,21 +65,38 @@ export function headlineOf(status) {
   return { tone, title, about };
 }
 
-/** @param {Status} status */
-export function problemsCard(status) {
+/** @type {(status: Status, changed: () => void) => unknown} */
+export function problemsCard(status, changed) {
   const problems = problemsOf(status);
-  return problems.length > 0 && card('Problems', null, el('ul.problems', {}, problems.map(item)));
+  return problems.length > 0 && card('Problems', null, el('ul.problems', {}, problems.map(one => item(one, changed))));
 }
 
-/** @param {Problem} problem */
-function item(problem) {
+/** @type {(problem: Problem, changed: () => void) => HTMLElement} */
+function item(problem, changed) {
   const { severity, subject, message, advice, command, code, cause, since, acknowledgedUntil } = problem;
   const details = [code, since && `since ${time(since)}`, cause && `follows from ${cause}`].filter(Boolean).join(' · ');
   return el('li.stack.tight', {},
     el('div.row', {},
       badge(severity, toneOf(severity)), subject && el('strong', {}, subject), el('span.hint.grow', {}, details),
-      acknowledgedUntil && badge(`acknowledged until ${time(acknowledgedUntil)}`)),
+      acknowledgedUntil && badge(`acknowledged until ${time(acknowledgedUntil)}`),
+      code && !cause && may('problem/acknowledge') && acknowledgeButton(problem, changed)),
     el('p', {}, message),
     !cause && advice && el('p.soft', {}, advice),
     !cause && command && copyCommand(command));
+}
+
+/** @type {(problem: Problem, done: () => void) => HTMLElement} */
+function acknowledgeButton({ code, subject, message, acknowledgedUntil }, done) {
+  /** @param {{ seconds: string }} values */
+  const work = ({ seconds }) => admin('problem/acknowledge', { code, subject, seconds: Number(seconds) });
+  const ask = () => formDialog('Acknowledge the problem', [
+    el('p', {}, message),
+    field('For', 'seconds', {
+      choices: TIMES, value: String(24 * HOUR_SECONDS),
+      hint: 'Until then it sends no alert and stays off the other pages, unless it gets worse. It still counts for the health.',
+    }),
+  ], { action: 'Acknowledge', work, done });
+  const label = acknowledgedUntil ? 'Take back' : 'Acknowledge';
+  return button(label, acknowledgedUntil ? () => work({ seconds: '0' }).then(done) : ask,
+    { ariaLabel: `${label}: ${code} of ${subject}` });
 }
