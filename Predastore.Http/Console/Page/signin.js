@@ -7,7 +7,6 @@ import { button, field, form, submit } from './ui/controls.js';
 import { el, fill } from './ui/dom.js';
 import { notice, problem } from './ui/messages.js';
 
-const OTHER_TAB_MS = 100;
 const PLAIN_WORDS = {
   SignatureDoesNotMatch: 'The secret key is wrong.',
   InvalidAccessKeyId: 'The access key is unknown, inactive or expired, or no user has this name and this secret key.',
@@ -41,19 +40,13 @@ export async function signIn(main) {
     el('img', { src: './_/console/icon.svg', alt: '', width: 48, height: 48 }),
     el('h1', {}, 'Predastore'), el('p.soft', {}, about), content));
   let refusal;
-  let shared;
   try {
     const identity = await finish();
     const kept = sessionStorage.getItem('keys');
     if (identity) return await enter(await assume(identity.token, await chooseRole(identity.roles, show)));
     if (kept) return await enter(JSON.parse(kept));
-    // The form does not flash up if another tab answers at once, and does not wait if none does.
-    shared = keysOfOtherTab();
-    const keys = await Promise.race([shared, new Promise(resolve => setTimeout(resolve, OTHER_TAB_MS))]);
-    if (keys) return await enter(keys);
   } catch (error) {
     refusal = problem(error);
-    shared = undefined;
   }
   const choices = el('div.choices', { hidden: true });
   const offerAccounts = () => fill(main.querySelector('p.soft'), 'Sign in with your account or an access key.');
@@ -83,14 +76,17 @@ export async function signIn(main) {
     }));
     show('Sign in with your user name or an access key.', refusal, choices, current, other);
     draw(KEY);
-    const isInUse = () => [...current.querySelectorAll('input')].some(one => one.value);
-    shared?.then(keys => current.isConnected && !isInUse() && enter(keys).then(resolve, () => {}));
+    // A refusal must stay visible, and must not be followed by somebody else's session.
+    let isSubmitted = false;
+    current.addEventListener('submit', () => { isSubmitted = true; });
+    if (!refusal) keysOfOtherTab().then(keys => isSubmitted || enter(keys).then(resolve, () => {}));
     hasDirectory().then(isConfigured => {
       if (!isConfigured || !current.isConnected) return;
       offerAccounts();
       other.hidden = false;
-      if (!isInUse()) draw(DIRECTORY);
-      offer(...isInUse() ? [DIRECTORY, KEY] : [KEY, DIRECTORY]);
+      const isInUse = [...current.querySelectorAll('input')].some(one => one.value);
+      if (!isInUse) draw(DIRECTORY);
+      offer(...isInUse ? [DIRECTORY, KEY] : [KEY, DIRECTORY]);
     }, () => {});
   });
 }
