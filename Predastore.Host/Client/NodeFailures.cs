@@ -10,12 +10,18 @@ internal sealed class NodeFailures(StatusTarget target)
 {
     private readonly List<string> _reasons = [];
     private string? _denial;
+    private bool _isUnverified;
 
     public void Add(string reason) => _reasons.Add(reason);
 
-    /// <summary>Remembers whether a response is a denial.</summary>
+    /// <summary>Notes a node that runs but is not ready, and has not responded to the signed request in time.</summary>
+    public void NoteUnready() => _isUnverified = true;
+
+    /// <summary>Remembers whether a response is a denial, or says that the node could not look up the access key.</summary>
     public void Inspect(HttpStatusCode status, ReadOnlySpan<byte> body)
     {
+        // Once the caller is known, an action fails in JSON, and the status does not fail at all.
+        _isUnverified |= status == HttpStatusCode.ServiceUnavailable && body.IndexOf("<Code>SlowDown<"u8) >= 0;
         if (status != HttpStatusCode.Forbidden)
             return;
         _denial = body.IndexOf("<Code>RequestTimeTooSkewed<"u8) >= 0
@@ -26,9 +32,19 @@ internal sealed class NodeFailures(StatusTarget target)
     }
 
     /// <summary>A denial has the same exit code as an outage, because scripts rely on it.</summary>
-    public StartupException ToError() => new(
-        $"{(_denial is null ? "no node responded" : $"access denied: {_denial}")} ({string.Join("; ", _reasons)})",
-        ExitCode.Unreachable);
+    public StartupException ToError()
+    {
+        string reasons = string.Join("; ", _reasons);
+        return new(
+            (_denial, _isUnverified) switch
+            {
+                (not null, _) => $"access denied: {_denial} ({reasons})",
+                (_, true) => $"the cluster is unavailable ({reasons}); without a metadata quorum, a node can verify only the "
+                    + $"root key, so run 's3d status' with that key ({RootKey.User} and {RootKey.Password}) to see why",
+                _ => $"no node responded ({reasons})",
+            },
+            ExitCode.Unreachable);
+    }
 
     // A caller with a valid signature is told which permission is missing.
     private static string? ReasonOf(ReadOnlySpan<byte> body)

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
@@ -11,6 +12,8 @@ internal sealed class StatusClient(TimeProvider time)
     public static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(5);
 
     private const int AnswerBytesMax = 16 << 20;
+
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(1);
 
     /// <exception cref="StartupException">No endpoint gave an answer; the line has each reason.</exception>
     public async Task<ClusterStatus> GetAsync(StatusTarget target, CancellationToken cancellation)
@@ -43,8 +46,26 @@ internal sealed class StatusClient(TimeProvider time)
                     HttpRequestException error => ClusterHttp.Explain(error, endpoint),
                     _ => $"the response is not a cluster status: {e.Message}",
                 });
+                if (e is TaskCanceledException && await IsUnreadyAsync(http, endpoint, cancellation))
+                    reasons.NoteUnready();
             }
         }
         throw reasons.ToError();
+    }
+
+    // A node without a quorum looks for a stored access key for longer than this client waits, and then seems to be dead.
+    private static async Task<bool> IsUnreadyAsync(HttpClient http, Uri endpoint, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ReadyTimeout);
+        try
+        {
+            using HttpResponseMessage response = await http.GetAsync(new Uri(endpoint, "/_/health/ready"), limit.Token);
+            return response.StatusCode == HttpStatusCode.ServiceUnavailable;
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
     }
 }

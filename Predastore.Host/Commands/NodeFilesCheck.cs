@@ -49,7 +49,10 @@ internal static class NodeFilesCheck
         }
 
         if (flags.Of(NodeSetting.MasterKeyFiles) is [_, ..] keys)
-            yield return $"master key: {string.Join(", ", keys)} ({string.Join(", ", NodeFiles.CheckMasterKeys(keys))})";
+        {
+            IReadOnlyList<string> ids = NodeFiles.CheckMasterKeys(keys, mayBeNew: () => true);
+            yield return $"master key: {string.Join(", ", keys)} ({string.Join(", ", ids)})";
+        }
     }
 
     private static IEnumerable<string> Certificate(ClusterFile file, TlsFiles tls, uint node, TimeProvider time)

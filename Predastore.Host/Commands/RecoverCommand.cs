@@ -46,6 +46,10 @@ internal sealed class RecoverCommand(CommandContext context)
     };
 
     private readonly Option<bool> _dryRun = CommonOptions.Switch("--dry-run", "Only list the sources and the recommendation.");
+    private readonly Option<bool> _installKey = CommonOptions.Switch(
+        "--install-key", "Copy the keys of --encryption-key-file into the data directories, where 's3d server' keeps them by "
+            + "default. The server then starts without that option, but whoever steals a disk can decrypt it.");
+
     private readonly Option<bool> _yes = CommonOptions.Yes();
 
     public Command Create()
@@ -55,7 +59,7 @@ internal sealed class RecoverCommand(CommandContext context)
                 + "the sources and what each would lose, and deletes nothing.")
         {
             _directories, _metadata, _flags.From, _flags.At, _source, _dryRun, _yes, _flags.SkipVerify, _hosts, _flags.Node,
-            _flags.Config,
+            _flags.Config, _installKey,
         };
         _flags.Paths.AddTo(command);
         command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () => Read(result).RunAsync(cancel)));
@@ -77,7 +81,12 @@ internal sealed class RecoverCommand(CommandContext context)
             throw Usage("--base-path and the TLS files need --config");
         if (hasFile && result.GetValue(_hosts) is not null)
             throw Usage("the cluster file has the addresses; remove --hosts");
-        request = request with { ServerDirectories = words, AcceptsLoss = result.GetValue(_yes) };
+        request = request with
+        {
+            ServerDirectories = words, AcceptsLoss = result.GetValue(_yes), InstallsKey = result.GetValue(_installKey),
+        };
+        if (request.InstallsKey && (hasFile || request.Paths.Of(NodeSetting.MasterKeyFiles) is []))
+            throw Usage("--install-key needs the directories of 's3d server', and --encryption-key-file");
         return new HostRecovery(request, result.GetValue(_flags.From) ?? [], result.GetValue(_flags.At))
         {
             MetadataHome = metadata is null ? null : ServerWords.Folders([metadata])[0],

@@ -38,9 +38,10 @@ internal static class RestoreVerbs
             Description = "If a key has a newer version or a delete marker, make a copy of the restored version current. "
                 + "A missing object comes back without this. Without versioning, this overwrites the newer object.",
         };
+        var keyFiles = new SnapshotKeyOption();
         var command = new Command("object", "Restore objects into the running cluster, with their version IDs and times.")
         {
-            from, at, bucket, key, prefix, all, to, create, current,
+            from, at, bucket, key, prefix, all, to, create, current, keyFiles,
         };
         var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
@@ -51,7 +52,8 @@ internal static class RestoreVerbs
             string source = flags.GetRequiredValue(bucket);
             var selection = new ObjectSelection(
                 source, flags.GetValue(key), flags.GetValue(prefix) ?? "", flags.GetValue(to) ?? source, flags.GetValue(current));
-            using var restorer = new ObjectRestorer(target.Read(flags, context), selection, context)
+            using MasterKeys? saved = keyFiles.Load(flags);
+            using var restorer = new ObjectRestorer(target.Read(flags, context), selection, context, saved)
             {
                 CreatesBucket = flags.GetValue(create),
             };
@@ -69,7 +71,7 @@ internal static class RestoreVerbs
         keys.AddTo(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
         {
-            using MasterKeys masters = MasterKeys.Load(FileSetting.RequireKeyFiles(keys.Read(flags, context.Environment)));
+            using MasterKeys masters = SavedKeyFiles.Load(FileSetting.RequireKeyFiles(keys.Read(flags, context.Environment)));
             OpenSnapshot snapshot = RestoreSource.Open(
                 repository, await repository.FindAsync(flags.GetValue(at), cancel), masters);
             if (snapshot.ClusterFile.IsEmpty)

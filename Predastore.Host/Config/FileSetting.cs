@@ -48,11 +48,12 @@ internal static class FileSetting
     public static SettingRow[] Paths => [BasePath, .. Tls.Rows, NodeSetting.MasterKeyFiles];
 
     /// <summary>The absolute paths of the master key files.</summary>
-    /// <exception cref="StartupException">There are none.</exception>
-    public static string[] RequireKeyFiles(SettingValues given) => given.Of(NodeSetting.MasterKeyFiles) is [_, ..] files
-        ? Array.ConvertAll(files, Path.GetFullPath)
-        : throw new StartupException($"no master key; specify --encryption-key-file FILE or set {NodeSetting.KeyFileVariable} "
-            + "('s3d keygen --out FILE' creates one for a new store)");
+    /// <exception cref="StartupException">There are none. The message ends with the advice.</exception>
+    public static string[] RequireKeyFiles(SettingValues given, string advice = "")
+        => given.Of(NodeSetting.MasterKeyFiles) is [_, ..] files
+            ? Array.ConvertAll(files, Path.GetFullPath)
+            : throw new StartupException(
+                $"no master key; specify --encryption-key-file FILE or set {NodeSetting.KeyFileVariable}{advice}");
 
     /// <summary>The directory below which a node has the relative paths of its cluster file.</summary>
     /// <exception cref="StartupException">There are such paths, and no base directory.</exception>

@@ -48,8 +48,10 @@ internal static class NodeFiles
                 + "move the data to a directory whose name begins with a dot, or remove .minio.sys if MinIO is gone"));
 
     /// <summary>Reads the master keys, and returns their ids.</summary>
+    /// <param name="files">The key files.</param>
+    /// <param name="mayBeNew">Tells whether the store may have no data yet, so that a new key would do.</param>
     /// <exception cref="StartupException">A file is missing, open to others or no key.</exception>
-    public static IReadOnlyList<string> CheckMasterKeys(IReadOnlyList<string> files)
+    public static IReadOnlyList<string> CheckMasterKeys(IReadOnlyList<string> files, Func<bool>? mayBeNew = null)
     {
         try
         {
@@ -58,7 +60,11 @@ internal static class NodeFiles
         }
         catch (MasterKeyException e)
         {
-            throw new StartupException(e.Message);
+            string advice = mayBeNew?.Invoke() == true
+                ? "Only for a new cluster, create it with 's3d keygen', and copy it to all nodes."
+                : "A new key cannot decrypt the data.";
+            throw new StartupException(!e.LacksKey ? e.Message
+                : $"{e.Message} Correct the path, or copy the key from another node or your saved copy. {advice}");
         }
     }
 

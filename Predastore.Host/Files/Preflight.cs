@@ -35,7 +35,9 @@ internal static class Preflight
                 + "run a single server with 's3d server DIR', or run the cluster in Linux containers");
         if (plan.Self.Tls is { } tls)
             NodeFiles.LoadCertificate(tls, plan.Node).Dispose();
-        NodeFiles.CheckMasterKeys(plan.Self.MasterKeyFiles);
+        NodeFiles.CheckMasterKeys(plan.Self.MasterKeyFiles, () => plan.Disks.Select(disk => disk.Folder).Append(plan.Db)
+            .OfType<string>().All(folder => DiskQueue.Of(folder).AnswerOr(
+                false, () => !Directory.Exists(folder) || !Directory.EnumerateFiles(folder).Any())));
         CheckMetadata(plan);
         string? db = LacksMetadataDrive(plan) ? null : plan.Db;
         if (db == plan.Db || !LocalPaths.IsWithin(plan.Db!, plan.Self.Folder))

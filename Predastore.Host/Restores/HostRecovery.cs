@@ -83,19 +83,21 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
             : null;
 
     private static RecoverySource Examine(
-        RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, string location, uint? founder)
+        RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, string location, uint? leader)
     {
         if (target.IsEmpty && target.Disks.Count > 0 && backup.Manifest.Data is null)
             throw Usage("this backup has only metadata, so it cannot fill empty disks; use it on a host that has its disks");
 
         // Empty hosts all run this command, and agree on the first voter. If the disks have survived, one host is enough.
-        if (!target.IsEmpty && target.OthersFollow(new BackupRows(snapshot), isCurrent: false))
-            founder = target.Node;
+        uint? founder = !target.IsEmpty && target.OthersFollow(new BackupRows(snapshot), isCurrent: false) ? target.Node : null;
         return new RecoverySource(
             RecoverySource.Backup, location + (backup.Snapshot is { } number ? $", snapshot {number}" : ""), snapshot.Position,
             backup.Manifest.Began.ToUnixTimeMilliseconds(),
-            (restorer, cancel) => restorer.RunAsync(target, backup, snapshot, founder, cancel))
+            (restorer, cancel) => leader is { } recovered
+                ? restorer.FillAsync(target, backup, snapshot, recovered, cancel)
+                : restorer.RunAsync(target, backup, snapshot, founder, cancel))
         {
+            OnlyFills = leader is not null,
             Losses = backup.Manifest.Data is null ? ["It has no object data."] : [],
         };
     }
@@ -162,7 +164,7 @@ internal sealed record HostRecovery(RestoreRequest Request, string[] From, strin
                 + "directories, run this command on another host, or specify a backup with --from");
         }
 
-        Context.Out.WriteLine("Sources of the metadata:");
+        Context.Out.WriteLine(ranked[0].OnlyFills ? "Source of the shards:" : "Sources of the metadata:");
         foreach (string line in ranked.SelectMany(source => source.Describe()))
             Context.Out.WriteLine(line);
         string? doubt = RecoveryChoice.Doubt(ranked, others, unread);

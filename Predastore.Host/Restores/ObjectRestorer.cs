@@ -5,6 +5,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Client.Buckets;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Restores;
 
@@ -12,11 +13,12 @@ namespace Predastore.Host.Restores;
 /// <c>s3d restore object</c>: reads object versions from a snapshot and sends them to a node. They stay encrypted on the way, so
 /// the command needs no master key. Single use.
 /// </summary>
-internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selection, CommandContext context) : IDisposable
+internal sealed class ObjectRestorer(StatusTarget cluster, ObjectSelection selection, CommandContext context, MasterKeys? saved)
+    : IDisposable
 {
     private const int VersionsAtOnce = 8;
 
-    private readonly VersionSender _sender = new(cluster, context.Time);
+    private readonly VersionSender _sender = new(cluster, context.Time, saved);
     private readonly ObjectRestoreReport _report = new(selection, context);
 
     /// <summary>True to create the target bucket if it is missing.</summary>

@@ -27,10 +27,13 @@ internal sealed record RecoverySource(
     /// <summary>The voter that could start from it without a recovery; 0 for none.</summary>
     public ulong SoundIncarnation { get; init; }
 
+    /// <summary>True for a backup of which only the shards are used.</summary>
+    public bool OnlyFills { get; init; }
+
     public IEnumerable<string> Describe() =>
     [
-        $"  {Name}: loses any change after {(TimeMs == 0 ? "an unknown time" : TimeText.Format(TimeMs))} "
-            + $"(entry {Position.Index})",
+        $"  {Name}: {(OnlyFills ? "has the shards from before" : "loses any change after")} "
+            + $"{(TimeMs == 0 ? "an unknown time" : TimeText.Format(TimeMs))} (entry {Position.Index})",
         .. Losses.Prepend(Place).Select(line => $"    {line}"),
     ];
 }

@@ -18,6 +18,9 @@ internal sealed record RestoreInput(ISnapshotSource Rows, long UntilMs, string L
     /// <summary>True if it comes from the cluster's own disks or replicas, and not from a backup.</summary>
     public bool IsCurrent { get; init; }
 
+    /// <summary>True if another host has already recovered the metadata, so that only shards are written.</summary>
+    public bool OnlyFills { get; init; }
+
     /// <summary>The node that gets the metadata, if it is not <see cref="RestoreTarget.Founder"/>.</summary>
     public uint? Founder { get; init; }
 

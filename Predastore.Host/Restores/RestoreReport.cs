@@ -1,5 +1,4 @@
 using Predastore.Actors.Backups;
-using Predastore.Actors.Metadata;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
@@ -60,7 +59,7 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
                 + "Those that were still in the rewind history can.");
         }
 
-        if (!input.IsCurrent && rows.MasterKeys().Distinct().ToArray() is [_, ..] keys)
+        if (input is { IsCurrent: false, OnlyFills: false } && rows.MasterKeys().Distinct().ToArray() is [_, ..] keys)
         {
             output.WriteLine($"The nodes need the master key {string.Join(" and ", keys)}. If a rotation has retired it since, "
                 + "it is in use again: start every host with a key file that has the old and the new key, and rotate again.");
@@ -143,46 +142,17 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         return target.Masters is null ? "--encryption-key-file is missing" : null;
     }
 
-    private IEnumerable<string> StartSteps()
-    {
-        string? line = target.ServerLine is null ? null : $"Start 's3d server {target.ServerLine}' with your usual options.";
-        if (target.Cluster is { Nodes.Count: 1 })
-        {
-            yield return line ?? "Start the node with its usual command.";
-            yield break;
-        }
-
-        if (target.Cluster is not null && input.OtherNodes is { } others)
-            yield return others;
-        else if (!target.OthersFollow(rows, input.IsCurrent))
-            yield return "Stop all nodes, and restore no second one. On each other node, move the old metadata directory away.";
-        if (rows.FeatureLevel() >= Feature.Recoveries || target.Member is ServerMember)
-        {
-            yield return line ?? $"Start node {input.Founder} with its usual command.";
-            yield return "Start the other hosts with their usual commands, also those that replace lost ones. "
-                + "They get new metadata replicas by themselves.";
-        }
-        else
-        {
-            yield return $"Start node {input.Founder}. Start the others with --new-replica.";
-            yield return "Run 's3d admin node replace --node N' for each of the others, "
-                + $"and for node {input.Founder} if it has a new address.";
-        }
-    }
-
     private void PrintNext()
     {
         string[] steps =
         [
-            .. StartSteps(),
+            .. new RestoreSteps(target, input, rows).UntilStarted(),
             "Run 's3d admin recovery status'. Garbage collection, rebalancing, lifecycle rules, migrations, events, "
                 + "replication and scheduled backups start paused.",
             "Unless this is a test copy, run 's3d admin recovery resume'. With a second site, see 's3d admin site status' first.",
             "Once you are sure that you will not restore newer metadata, run 's3d admin recovery release-shards'. "
                 + "It lets the cluster delete the shards that this metadata does not refer to.",
         ];
-        if (!input.IsCurrent)
-            output.WriteLine("Start with a COPY of any key file that is saved or used elsewhere: a rotation rewrites the file.");
         output.WriteLine("Next steps:");
         foreach ((int at, string step) in steps.Index())
             output.WriteLine($"{at + 1}. {step}");

@@ -31,6 +31,8 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
 
     public bool SkipsVerification { get; init; }
 
+    public bool InstallsKey { get; init; }
+
     /// <summary>Restores from one backup, or from surviving metadata directories.</summary>
     public async Task<ExitCode> RestoreAsync(string[] sources, string? at, CancellationToken cancel)
     {
@@ -61,7 +63,8 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
         return ExitCode.Ok;
     }
 
-    public Restorer CreateRestorer() => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification };
+    public Restorer CreateRestorer()
+        => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification, InstallsKey = InstallsKey };
 
     /// <summary>The number of <see cref="Node"/> among the nodes of a map; 0 if no node was specified.</summary>
     public uint NodeIn(ClusterMap map) => Node?.NodeAmong(ClusterNames.Of(map).Nodes) ?? 0;

@@ -41,7 +41,7 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
             {
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
-                    : MasterKeys.Load(FileSetting.RequireKeyFiles(flags));
+                    : SavedKeyFiles.Load(FileSetting.RequireKeyFiles(flags));
                 SnapshotManifest found = await repository.FindAsync(at, cancel);
                 return new RepositorySnapshot(Open(repository, found, known ?? loaded!), files, context);
             }

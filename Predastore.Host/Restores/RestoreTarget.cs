@@ -8,6 +8,7 @@ using Predastore.Actors.Raft.Mirror;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
@@ -51,8 +52,16 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     /// <summary>Null if only a metadata directory is named.</summary>
     public ClusterMap? Cluster { get; private set; }
 
-    /// <summary>The directories and keys of <c>s3d server</c> as the operator wrote them; null for other targets.</summary>
+    /// <summary>The directories of <c>s3d server</c> as the operator wrote them; null if it starts with its usual command.</summary>
     public string? ServerLine { get; init; }
+
+    /// <summary>The key files that the operator has named, as absolute paths.</summary>
+    public IReadOnlyList<string> SavedKeys { get; init; } = [];
+
+    /// <summary>Where <c>s3d server</c> has its master key by default; null for other targets.</summary>
+    public string? KeyFile => Server is null && Member is not ServerMember
+        ? null
+        : new StoreKeys(Path.GetDirectoryName(_nodeFolder)!).MasterFile;
 
     /// <summary>Null if no key is named, and the directories of a server have none.</summary>
     public MasterKeys? Masters { get; private set; }

@@ -20,7 +20,7 @@ internal static class RestoreTargets
         if (SavedMembers.Read(SettingsFile.ReadText(file.Source), file.Source) is not { } saved)
         {
             var own = new FileMember(file, node, flags);
-            return new RestoreTarget(node, replace) { Member = own, Founder = file.Dbs.Min(db => db.Node) }
+            return new RestoreTarget(node, replace) { Member = own, SavedKeys = keys, Founder = file.Dbs.Min(db => db.Node) }
                 .Load(own.Complete(), FileSetting.FolderOf(file, flags, node), () => LoadKeys(keys, []));
         }
 
@@ -37,7 +37,7 @@ internal static class RestoreTargets
         }
 
         var member = new ServerMember(present ?? state, directories, keys);
-        return new RestoreTarget(node, replace) { Member = member, Founder = file.Dbs.Min(db => db.Node) }
+        return new RestoreTarget(node, replace) { Member = member, SavedKeys = keys, Founder = file.Dbs.Min(db => db.Node) }
             .Load(file, StorePaths.NodeOf(directories[0], node), () => LoadKeys(keys, []));
     }
 
@@ -46,8 +46,8 @@ internal static class RestoreTargets
     {
         var found = SingleStore.Look(ServerWords.Folders(words), metadata);
         StoreNote note = found.Note ?? StoreNote.For(found.Disks.Count, null);
-        string line = DirectoryArguments.After(words, metadata, KeysOnLine(flags));
-        return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = line }.Load(
+        string line = DirectoryArguments.After(words, metadata, []);
+        return new RestoreTarget(1, replace) { Server = (found, note), ServerLine = line, SavedKeys = NamedKeys(flags) }.Load(
             found.Map, Path.GetDirectoryName(found.Db)!, () => LoadKeys(NamedKeys(flags), found.All));
     }
 
@@ -87,6 +87,7 @@ internal static class RestoreTargets
         return new RestoreTarget(state.Node, replaces: true)
         {
             Member = new ServerMember(state, own, keys),
+            SavedKeys = keys,
             Founder = file.Dbs.Min(db => db.Node),
             FormerReplicas = [.. own.Skip(1).Select(one => StorePaths.DbOf(one, state.Node)).Where(Directory.Exists)],
         }.Load(file, StorePaths.NodeOf(home, state.Node), () => LoadKeys(keys, [.. own.Select(StorePaths.OwnOf)]));
@@ -102,9 +103,10 @@ internal static class RestoreTargets
         return new RestoreTarget(state.Node, replaces: true)
         {
             Member = new ServerMember(state, directories, keys),
+            SavedKeys = keys,
             Founder = file.Dbs.Min(db => db.Node),
             ServerLine = DirectoryArguments.Of(
-                at.Directories.Values, at.Directories.Values.Contains(at.Home) ? null : at.Home, KeysOnLine(flags)),
+                at.Directories.Values, at.Directories.Values.Contains(at.Home) ? null : at.Home, []),
         }.Load(file, StorePaths.NodeOf(at.Home, state.Node), () => LoadKeys(keys, []));
     }
 
@@ -116,14 +118,11 @@ internal static class RestoreTargets
     private static string[] NamedKeys(SettingValues flags)
         => Array.ConvertAll(flags.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath);
 
-    // A printed command needs only those that no variable names.
-    private static string[] KeysOnLine(SettingValues flags) => flags.SourceOf(NodeSetting.MasterKeyFiles)?.Repeats ?? [];
-
     // The copy of the key in one directory may be damaged, or older than the others.
     private static MasterKeys? LoadKeys(string[] named, IReadOnlyList<string> own)
     {
         if (named.Length > 0)
-            return MasterKeys.Load(named);
+            return SavedKeyFiles.Load(named);
         if (own.Count > 0)
             new RedundantKeys(own, []).Repair();
         List<MasterKey> all = [];

@@ -23,6 +23,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     /// <inheritdoc cref="DiskRestore.SkipsContent"/>
     public bool SkipsContent { get; init; }
 
+    /// <summary>True to copy the named master keys into the directories of the server.</summary>
+    public bool InstallsKey { get; init; }
+
     /// <summary>The refusal to replace the metadata of a cluster that has a quorum.</summary>
     public static StartupException Unneeded(string quorum) => new(
         $"{quorum}, so nothing was changed. Start this host with its usual command, and the cluster repairs it. "
@@ -33,18 +36,17 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     public Task<ExitCode> RunAsync(
         RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, uint? founder, CancellationToken cancel)
     {
-        string at = backup.Snapshot is { } number ? $" and --at {number}" : "";
-        string others = founder is null ? "node" : "empty node";
-        var input = new RestoreInput(snapshot, backup.Manifest.Began.ToUnixTimeMilliseconds(), Describe(backup))
-        {
-            Data = backup.Manifest.Data is null ? null : backup.Data,
-            LacksData = backup.Manifest.Unreadable > 0,
-            Founder = founder,
-            OtherNodes = founder == target.Node
-                ? null
-                : $"Run this command with the same backup{at} for every other {others}, on its host.",
-        };
-        return RestoreAsync(target, input, snapshot, cancel);
+        const string Effect = "Every later change is lost, including new objects, buckets and users.";
+        return RestoreAsync(target, InputOf(target, backup, snapshot, founder, Effect), snapshot, cancel);
+    }
+
+    /// <summary>Writes the shards of a backup to an empty host of a cluster whose metadata another host has recovered.</summary>
+    public Task<ExitCode> FillAsync(
+        RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, uint leader, CancellationToken cancel)
+    {
+        string effect = "The cluster keeps the metadata that it has recovered, and this host gets only its shards. An object "
+            + "that was written after the backup stays readable if enough of its shards have survived on other hosts.";
+        return RestoreAsync(target, InputOf(target, backup, snapshot, leader, effect) with { OnlyFills = true }, snapshot, cancel);
     }
 
     /// <summary>Restores metadata from any source.</summary>
@@ -54,6 +56,22 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         SnapshotFile snapshot = input.Rows as SnapshotFile ?? Spool(input.Rows, file);
         snapshot.Check();
         return await RestoreAsync(target, input, snapshot, cancel);
+    }
+
+    private static RestoreInput InputOf(
+        RestoreTarget target, RestoreSource backup, SnapshotFile snapshot, uint? founder, string effect)
+    {
+        string at = backup.Snapshot is { } number ? $" and --at {number}" : "";
+        string others = founder is null ? "node" : "empty node";
+        return new RestoreInput(snapshot, backup.Manifest.Began.ToUnixTimeMilliseconds(), Describe(backup, effect))
+        {
+            Data = backup.Manifest.Data is null ? null : backup.Data,
+            LacksData = backup.Manifest.Unreadable > 0,
+            Founder = founder,
+            OtherNodes = founder == target.Node
+                ? null
+                : $"Run this command with the same backup{at} for every other {others}, on its host.",
+        };
     }
 
     // The disks of other nodes are out of sight, but a complete backup gives each of them its shards.
@@ -69,9 +87,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         return new SnapshotFile(file);
     }
 
-    private static string Describe(RestoreSource backup) => $"""
+    private static string Describe(RestoreSource backup, string effect) => $"""
         This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Manifest.Cluster} ({backup.Manifest.ClusterId}) as of {TimeText.Format(backup.Manifest.Began)}.
-        Every later change is lost, including new objects, buckets and users.
+        {effect}
         """ + (backup.Manifest.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Manifest.Unreadable} objects or parts.")
         + (backup.Manifest.Remote == 0 ? "" : $" The data of {backup.Manifest.Remote} versions was still in the migration source, and must be fetched from it.");
 
@@ -82,6 +100,8 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         List<FoundDisk> disks = target.Check(input, rows);
         input = input with { Data = target.Masters is null ? null : input.Data, Founder = input.Founder ?? target.Founder };
         var report = new RestoreReport(context.Out, target, input, rows);
+        if (InstallsKey)
+            SavedKeyFiles.RequireInstallable(target.KeyFile!, target.SavedKeys);
         report.PrintPlan(disks);
         await AskAsync(cancel);
         if (target.Node == input.Founder && target.OthersFollow(rows, input.IsCurrent))
@@ -109,6 +129,8 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             target.Swap.Run(
                 target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside,
                 () => target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow()));
+            if (InstallsKey)
+                SavedKeyFiles.Install(target.KeyFile!, target.SavedKeys);
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)
         {

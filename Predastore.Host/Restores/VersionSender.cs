@@ -4,30 +4,38 @@ using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Features.Backups;
 using Predastore.Http.Admin.Backups;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Restores;
 
 /// <summary>Sends versions of a snapshot to a node. They stay encrypted on the way, so it needs no master key. Thread-safe.</summary>
-internal sealed class VersionSender(StatusTarget cluster, TimeProvider time) : IDisposable
+/// <param name="cluster">Whom to send them to.</param>
+/// <param name="time">The clock.</param>
+/// <param name="saved">The master key of the snapshot and the current one, if the nodes no longer have the former.</param>
+internal sealed class VersionSender(StatusTarget cluster, TimeProvider time, MasterKeys? saved) : IDisposable
 {
     // A request is limited to 256 KiB, and Base64 adds a third.
     private const int ChunkBytes = 180 << 10;
     private const int AttemptsMax = 3;
 
     private readonly AdminSession _session = new(cluster, time, AdminClient.ActionTimeout);
+    private SnapshotKeys? _keys;
 
-    /// <summary>Opens a snapshot with a key that the cluster derives.</summary>
+    /// <summary>Opens a snapshot with the saved keys, or else with a key that the cluster derives.</summary>
     public async Task<SnapshotObjects> OpenAsync(Repository repository, SnapshotManifest manifest, CancellationToken cancel)
     {
-        RowsKey key = await RemoteBackupSource.DeriveKeyAsync(
-            _session, new BackupKeyRequest(manifest.Tables.Salt.Memory, manifest.Tables.MasterKey), cancel);
-        return new SnapshotObjects(new OpenSnapshot(repository, manifest, key));
+        // The response to a request without an ID names the current key.
+        var request = new BackupKeyRequest(manifest.Tables.Salt.Memory, saved is null ? manifest.Tables.MasterKey : null);
+        RowsKey key = await RemoteBackupSource.DeriveKeyAsync(_session, request, cancel);
+        _keys = saved is null ? null : new SnapshotKeys(saved, key.MasterKey);
+        return new SnapshotObjects(_keys?.Open(repository, manifest) ?? new OpenSnapshot(repository, manifest, key));
     }
 
     public void Dispose() => _session.Dispose();
 
     public async Task<RestoreResponse> SendAsync(SnapshotObjects objects, RestoreHead head, CancellationToken cancel)
     {
+        head.Bucket = _keys?.Rewrap(head.Bucket) ?? head.Bucket;
         for (int attempt = 1; ; attempt++)
         {
             try

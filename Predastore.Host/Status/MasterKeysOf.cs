@@ -25,23 +25,26 @@ internal static class MasterKeysOf
         MasterKeyReport? work = reports.Values.Select(report => report.Rewrapping).FirstOrDefault(report => report is not null);
         MasterKeyStatus[] keys = [.. nodes.SelectMany(node => node.MasterKeys)
             .Concat(known.Values.Where(key => key.State != MasterKeyState.MasterKeyRetired).Select(key => key.Id)).Distinct()
-            .Select(id => Key(id, id == current, known.GetValueOrDefault(id), nodes, work)).OrderBy(key => Array.IndexOf(States, key.State))];
+            .Select(id => Key(id, StateOf(id), known.GetValueOrDefault(id), nodes, work))
+            .OrderBy(key => Array.IndexOf(States, key.State))];
         bool isWrapping = known.Values.Any(key => key.State == MasterKeyState.MasterKeyFormer);
         return new MasterKeyList { Keys = keys, Message = string.Join(' ', Sentences(keys, work, isWrapping)) };
-    }
 
-    private static readonly string[] States =
-        [MasterKeyStates.Current, MasterKeyStates.Former, MasterKeyStates.Retired, MasterKeyStates.New];
-
-    private static MasterKeyStatus Key(ulong id, bool isCurrent, MasterKeyRow? row, NodeReport[] nodes, MasterKeyReport? work)
-    {
-        string state = isCurrent ? MasterKeyStates.Current : row?.State switch
+        // Only the metadata tells a new key from a retired one, and advice to activate the latter would undo a rotation.
+        string StateOf(ulong id) => id == current ? MasterKeyStates.Current : known.GetValueOrDefault(id)?.State switch
         {
             MasterKeyState.MasterKeyFormer => MasterKeyStates.Former,
             MasterKeyState.MasterKeyRetired when nodes.Any(node => node.CopyKeys.Contains(id)) => MasterKeyStates.Former,
             MasterKeyState.MasterKeyRetired => MasterKeyStates.Retired,
-            _ => MasterKeyStates.New,
+            _ => rows?.Cluster is null ? MasterKeyStates.Unknown : MasterKeyStates.New,
         };
+    }
+
+    private static readonly string[] States =
+        [MasterKeyStates.Current, MasterKeyStates.Former, MasterKeyStates.Retired, MasterKeyStates.New, MasterKeyStates.Unknown];
+
+    private static MasterKeyStatus Key(ulong id, string state, MasterKeyRow? row, NodeReport[] nodes, MasterKeyReport? work)
+    {
         return new MasterKeyStatus(
             MasterKey.NameOf(id), state, [.. nodes.Where(node => node.MasterKeys.Contains(id)).Select(node => node.Node)],
             [.. nodes.Where(node => !node.MasterKeys.Contains(id)).Select(node => node.Node)])

@@ -12,4 +12,9 @@ public sealed class MasterKeyException : Exception
     public MasterKeyException(string message, Exception cause) : base(message, cause)
     {
     }
+
+    /// <summary>
+    /// True if a file is missing or holds no key. Only the caller knows whether a new key would do, so it adds that advice.
+    /// </summary>
+    public bool LacksKey { get; init; }
 }

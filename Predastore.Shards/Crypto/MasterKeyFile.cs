@@ -30,8 +30,7 @@ public static class MasterKeyFile
                 throw new MasterKeyException(
                     $"Master key {path} is a directory: specify a file of {MasterKey.SizeBytes} raw bytes.");
             if (!File.Exists(path))
-                throw new MasterKeyException($"Master key file {path} does not exist: create it with 's3d keygen' on one node and "
-                    + "copy it to the others.");
+                throw new MasterKeyException($"Master key file {path} does not exist.") { LacksKey = true };
             // Check this before opening, because a pipe would block and has no length.
             CheckLength(path, new FileInfo(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path).Length, keysMax);
 
@@ -91,7 +90,8 @@ public static class MasterKeyFile
 
     private static MasterKeyException WrongLength(string path, long length)
         => new($"Master key file {path} has {length} bytes: it must be a regular file of exactly {MasterKey.SizeBytes} raw "
-            + $"bytes, not hex or base64 text{Hint(path, length)}; 's3d keygen' creates one.");
+            + $"bytes, not hex or base64 text{Hint(path, length)}.")
+        { LacksKey = Hint(path, length) == "" };
 
     // Whoever has the right key in the wrong form must not be led to make a new one.
     private static string Hint(string path, long length) => length switch

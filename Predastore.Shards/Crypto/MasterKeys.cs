@@ -170,14 +170,18 @@ public sealed class MasterKeys : IDisposable
 
     /// <summary>A wrapped bucket key or secret as it is under the current key.</summary>
     /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key this node has not, or damaged.</exception>
-    public byte[] WrapAnew(ReadOnlySpan<byte> blob)
+    public byte[] WrapAnew(ReadOnlySpan<byte> blob) => WrapAnew(blob, Current);
+
+    /// <summary>The same under another key.</summary>
+    /// <exception cref="KeyUnwrapException">The blob is malformed, of a master key that is not among these, or damaged.</exception>
+    public byte[] WrapAnew(ReadOnlySpan<byte> blob, MasterKey under)
     {
         ulong id = KeyWrap.KeyIdOf(blob);
         KeyPurpose purpose = _held.EverHeld.Any(k => k.Id == id) ? KeyPurpose.BucketKey : KeyPurpose.StoredSecret;
         byte[] bytes = Unwrap(purpose, blob);
         try
         {
-            return Wrap(purpose, bytes);
+            return under.For(purpose).Wrap(bytes);
         }
         finally
         {

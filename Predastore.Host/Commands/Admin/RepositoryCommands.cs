@@ -180,7 +180,7 @@ internal static class RepositoryCommands
                 : await repository.NamesAsync(cancel);
             if (names.Count == 0)
                 throw Failed($"{repository.Name} has no finished snapshot; run a backup");
-            using MasterKeys? masters = flags.GetValue(keys) is [_, ..] files ? MasterKeys.Load(files) : null;
+            using MasterKeys? masters = flags.GetValue(keys) is [_, ..] files ? SavedKeyFiles.Load(files) : null;
             Dictionary<string, string> results = [];
             int damaged = await CountDamagedAsync(context.Out, repository, names, results, cancel);
             await RecordAsync(context, repository, results, cancel);

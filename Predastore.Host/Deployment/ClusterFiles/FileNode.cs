@@ -15,7 +15,7 @@ internal static class FileNode
     /// <exception cref="StartupException">A file of the node is not named, or its listeners collide.</exception>
     public static NodePlan PlanOf(ClusterFile file, ClusterMap map, uint node, SettingValues settings)
     {
-        string[] keys = FileSetting.RequireKeyFiles(settings);
+        string[] keys = FileSetting.RequireKeyFiles(settings, " ('s3d keygen --out FILE' creates one for a new store)");
         string host = settings.Of(NodeSetting.Bind) ?? map.HostOf(node);
 
         // The file alone was checked when it was read, but a flag can still make the node reachable.

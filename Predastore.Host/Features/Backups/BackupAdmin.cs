@@ -63,7 +63,8 @@ internal sealed class BackupAdmin(Func<BackupTable?> schedule, ClusterNode node)
         return RowsKey.Derive(node.Masters.Keys, request.MasterKey, request.Salt.Span) is { } key
             ? new BackupKey(key.MasterKey, key.Bytes)
             : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {request.MasterKey}, which node "
-                + $"{node.Node} does not have. Append that key to its key file, which it reloads within 20 seconds.");
+                + $"{node.Node} does not have. Run the command with --encryption-key-file and the file that the rotation saved, "
+                + "which has that key and its successor.");
     }
 
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)

@@ -49,7 +49,7 @@ public sealed record MasterKeyList
 /// <param name="Id">16 hex digits. The ID reveals nothing about the key.</param>
 /// <param name="State">
 /// <c>current</c> wraps new secrets, <c>former</c> is still needed, <c>retired</c> is no longer needed, <c>new</c> was never
-/// used.
+/// used. <c>unknown</c> is any of the last three while the metadata group does not respond.
 /// </param>
 /// <param name="Nodes">Nodes that have the key.</param>
 /// <param name="MissingOn">Reachable nodes that lack the key.</param>
@@ -74,6 +74,7 @@ public static class MasterKeyStates
     public const string Former = "former";
     public const string Retired = "retired";
     public const string New = "new";
+    public const string Unknown = "unknown";
 
     /// <summary>True if something is still wrapped under a key in this state.</summary>
     public static bool IsNeeded(string state) => state is Current or Former;

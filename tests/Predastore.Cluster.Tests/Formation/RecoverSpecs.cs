@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
@@ -51,16 +52,27 @@ public sealed class RecoverSpecs : HostsSpecs
         ChaosOptions.RequireLong();
         await FormAsync(1, 2, 3);
         await _hosts.AdminAsync(3, "backup", "--repository", _hosts.PathOf("backups"));
+        string key = await _hosts.AdminAsync(3, "user", "add", "--name", "ann");
         await Task.WhenAll(_hosts.WipeAsync(1), _hosts.WipeAsync(2));
+        await Wait.UntilAsync(async () => !await _hosts.IsReadyAsync(3), ServerHosts.Limit, "the loss of the quorum");
+        Dictionary<string, string> ann = new()
+        {
+            ["AWS_ACCESS_KEY_ID"] = Regex.Match(key, @"AKIA\w+").Value, ["AWS_SECRET_ACCESS_KEY"] = "never checked",
+        };
+        CommandResult[] named = await Task.WhenAll(((string[])["status", "admin node list"]).Select(
+            line => S3dProcess.RunAsync([.. line.Split(' '), "--endpoint", _hosts.Url(3)], ann)));
+        Assert.All(named, result => Assert.Contains("a node can verify only the root key", result.Error));
         await _hosts[3].KillAsync();
         string[] backup = ["--from", _hosts.PathOf("backups"), "--encryption-key-file", _hosts.Own(3, "master.key")];
-        await RecoverAsync(3);
+        Assert.Matches("(?s)do NOT start an empty replacement.*--from BACKUP.*Start the other hosts", await RecoverAsync(3));
         Start(3, 2);
         await _hosts.ReadyAsync(3, 2);
 
         // The parity covers one host, so the other one takes its shards from the backup.
-        Assert.DoesNotContain("is now the metadata directory", await RecoverAsync(1, 0, [.. backup, "--node", "1"]));
-        _hosts.Start(1, [.. _hosts.Line(_all), .. backup[2..]]);
+        string said = await RecoverAsync(1, 0, [.. backup, "--node", _hosts.Address(1), "--install-key"]);
+        Assert.Contains("The cluster keeps the metadata", said);
+        Assert.DoesNotMatch("is now the metadata directory|change is lost|loses any change|in use again|KEY_COPY", said);
+        Start(1);
         await WholeAsync(1);
     }
 

@@ -15,7 +15,7 @@ public sealed partial class QuotedCommandSpecs : CommandSpecs
     private const string Value = "VALUE";
 
     [Theory]
-    [InlineData("Predastore.Shards", "*.cs", 1)]
+    [InlineData("Predastore.Shards", "*.cs", 0)]
     [InlineData("Predastore.Actors", "*.cs", 50)]
     [InlineData("Predastore.Http", "*.cs", 50)]
     [InlineData("Predastore.Host", "*.cs", 100)]

@@ -153,6 +153,9 @@ public sealed class RunCommandSpecs : CommandSpecs
         Assert.Contains("31 bytes", await _runner.FailAsync(ExitCode.Startup, Args("--node", "1")));
         File.Delete(_temp["key"]);
         Assert.Contains("s3d keygen", await _runner.FailAsync(ExitCode.Startup, Args("--node", "1")));
+        string disk = Path.GetFullPath(ClusterFile.Load(_temp["x.toml"]).StoragesOf(1)[0].Path, _temp["data/node-1"]);
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(disk).FullName, "identity"), "");
+        Assert.EndsWith("A new key cannot decrypt the data.", (await _runner.FailAsync(ExitCode.Startup, Args("--node", "1"))).Trim());
         File.Delete(_temp["certs/ca.pem"]);
         Assert.Contains("--tls-ca", await _runner.FailAsync(ExitCode.Startup, Args("--node", "1")));
         _temp.Write("x.toml", "version = 1\nregoin = 1");
