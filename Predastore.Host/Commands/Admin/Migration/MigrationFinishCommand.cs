@@ -16,23 +16,19 @@ internal static class MigrationFinishCommand
 
     public static Command Create(CommandContext context)
     {
-        Option<bool> wait = CommonOptions.Switch(
-            "--wait", "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
-        Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
-        timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
+        WaitOptions wait = new(
+            "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
         return AdminDialog.Command(
-            context, "finish", MigrationActions.Finish, [wait, timeout], async (cluster, isJson, finish, flags, cancel) =>
+            context, "finish", MigrationActions.Finish, wait.All, async (cluster, isJson, finish, flags, cancel) =>
         {
-            if (flags.GetValue(timeout) is not null && !flags.GetValue(wait))
-                throw new StartupException("--timeout requires --wait", ExitCode.Usage);
+            (bool waits, uint? seconds) = wait.Read(flags);
             var client = new AdminClient(context.Time);
             var choice = new MigrationChoice(finish.Remote, finish.Buckets);
             MigrationStatus status = await client.RunAsync(
                 cluster, MigrationActions.Finish, finish, MigrationCommands.ChangeTimeout, cancel);
-            if (!flags.GetValue(wait))
+            if (!waits)
                 return Print(MigrationActions.Finish, status, MigrationLines.Status);
-            string? failure = await WaitAsync(
-                () => AskAsync(MigrationActions.Status, choice), status, flags.GetValue(timeout), context, cancel);
+            string? failure = await WaitAsync(() => AskAsync(MigrationActions.Status, choice), status, seconds, context, cancel);
             var first = new ReportRequest(choice.Remote, choice.Buckets);
             MigrationReport report = await MigrationActions.Report.CompleteAsync(
                 await AskAsync(MigrationActions.Report, first), first, page => AskAsync(MigrationActions.Report, page));

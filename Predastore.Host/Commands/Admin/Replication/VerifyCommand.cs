@@ -17,17 +17,13 @@ internal static class VerifyCommand
 
     public static Command Create(CommandContext context)
     {
-        Option<bool> wait = CommonOptions.Switch(
-            "--wait", "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
+        WaitOptions wait = new(
+            "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
             + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.");
-        Option<uint?> timeout = new("--timeout") { Description = "With --wait: fail after this time.", HelpName = "SECONDS" };
-        timeout.CustomParser = result => DurationOption.Seconds<uint>(result);
         return AdminDialog.Command(
-            context, "verify", ReplicationActions.Verify, [wait, timeout], async (cluster, isJson, check, flags, cancel) =>
+            context, "verify", ReplicationActions.Verify, wait.All, async (cluster, isJson, check, flags, cancel) =>
         {
-            bool waits = flags.GetValue(wait);
-            if (!waits && flags.GetValue(timeout) is not null)
-                throw new StartupException("--timeout requires --wait", ExitCode.Usage);
+            (bool waits, uint? seconds) = wait.Read(flags);
             var choice = new ReplicationChoice(check.Bucket, check.Remote);
             var client = new AdminClient(context.Time);
             ReplicationReport report = await CompareAsync(check.Repair);
@@ -36,7 +32,7 @@ internal static class VerifyCommand
             {
                 // Only a second comparison proves a repair.
                 context.Error.WriteLine($"Repairing {Count(sent, "version")}. A second comparison checks the result.");
-                await DrainAsync(StatusAsync, report, flags.GetValue(timeout), context.Time, cancel);
+                await DrainAsync(StatusAsync, report, seconds, context.Time, cancel);
                 report = await CompareAsync(repairs: false);
                 hasFailed = report.Outgoing.Any(one => IsIncomplete(one) || one.Compared is { Mended: > 0 });
             }
@@ -55,7 +51,7 @@ internal static class VerifyCommand
                 ReplicationReport begun = await client.RunAsync(
                     cluster, ReplicationActions.Verify, check with { Repair = repairs },
                     ReplicationCommands.ChangeTimeout, cancel);
-                return waits ? await WaitAsync(StatusAsync, begun, flags.GetValue(timeout), context, cancel) : begun;
+                return waits ? await WaitAsync(StatusAsync, begun, seconds, context, cancel) : begun;
             }
         });
     }
