@@ -43,6 +43,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             Transport = node.Transports.Any(to => to.Kind == TransportKind.Tls && member.View.Find(to.Peer.Node) is not null)
                 ? TransportChoice.Tls
                 : run.Plan.Transport,
+            IsAutoTls = run.Plan.Self.Peers.IsAutoTls,
         };
     }
 
@@ -89,19 +90,14 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         return next;
     }
 
-    // The nodes restart one at a time, so the first one with the new transport must still reach all others.
     private async Task RequireTransportAsync(TransportChoice kind, ClusterDefinition known, CancellationToken cancel)
     {
-        if (kind == TransportChoice.Auto || kind == known.Settings.Values().Of(NodeSetting.TransportKind))
+        if (kind == known.Settings.Values().Of(NodeSetting.TransportKind))
             return;
-        uint?[] nodes = await AskAllAsync<uint?>(
-            new PeerRequest(Definition: known) { AsksSettings = true },
-            (number, reply) => reply.Transport == kind || reply.Transport == TransportChoice.Auto ? null : number, cancel);
-        if (nodes.Length > 1 && string.Join(", ", nodes.OfType<uint>().Order()) is { Length: > 0 } unable)
-        {
-            throw new AdminException(AdminFault.Refused, $"That transport would cut off nodes {unable}, which are down or use "
-                + "the other one. Apply kind = \"auto\" first, and check the transports with 's3d status --verbose'.");
-        }
+        (uint, PeerResponse)[] nodes = await AskAllAsync(
+            new PeerRequest(Definition: known) { AsksSettings = true }, (number, reply) => (number, reply), cancel);
+        if (TransportChange.WhyNot(kind, nodes) is { } refusal)
+            throw new AdminException(AdminFault.Refused, refusal);
     }
 
     // The question also tells the members the definition.

@@ -130,8 +130,7 @@ internal sealed class ServerStart(
         if (member.State.ReplacesDisks)
             values = values.With(NodeSetting.NewDisks, [.. values.Of(NodeSetting.NewDisks).Union(member.Self.Disks)], Source);
 
-        // QUIC takes its port on all addresses, which the nodes of one machine cannot share.
-        return values.Of(NodeSetting.TransportKind) == TransportChoice.Auto && self.Peers.Bind == member.Self.Location.Host
+        return values.Of(NodeSetting.TransportKind) == TransportChoice.Auto && self.Peers.IsAutoTls
             ? values.With(NodeSetting.TransportKind, TransportChoice.Tls, Source)
             : values;
     }
