@@ -33,11 +33,16 @@ internal sealed class DiskHealthCheck
         peers.Serve(QuestionKinds.DiskNews, DiskNews.Parser, ReportBytesMax, (_, news) => Take(news));
     }
 
+    /// <summary>Null if the node has none. If it has trouble with a drive, the data disks on that drive are probed.</summary>
+    public NodeReplica? Replica { get; init; }
+
     public Job Job => new("health of the disks", JobEffects.None, DiskHealth.TickInterval, _ =>
     {
         _ticks++;
+        string? troubled = Replica?.TroubledDirectory;
+        MountTable? mounts = troubled is null ? null : MountTable.Read();
         foreach ((uint id, OpenDisk disk) in _disks.Open())
-            Check(id, disk);
+            Check(id, disk, isSuspect: mounts is not null && mounts.MountIdOf(disk.Folder) == mounts.MountIdOf(troubled!));
         return Task.CompletedTask;
     });
 
@@ -76,11 +81,11 @@ internal sealed class DiskHealthCheck
         return news;
     }
 
-    private void Check(uint id, OpenDisk disk)
+    private void Check(uint id, OpenDisk disk, bool isSuspect)
     {
         disk.Health.CanBeSpared = _parts.Cluster.Current is { Geometry.M: > 0 } cluster
             && cluster.Spread.AllowsUpload(cluster.Ring.Nodes.Keys.Where(other => other != id && _parts.TakesWrites(other)));
-        if (disk.Health.Tick())
+        if (disk.Health.Tick() || isSuspect)
             _ = disk.Queue.Share(disk.Health, () => Probe(disk));
 
         DiskFailure? failure = disk.Health.Failure;

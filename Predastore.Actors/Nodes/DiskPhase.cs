@@ -35,7 +35,10 @@ internal sealed class DiskPhase : IDisposable
         Copies = new(parts, source, peers, local.Addresses, All, Scrubs, local.Cluster, local.Databases, local.Stopping);
         replica?.MetadataCopies = Copies;
 
-        var health = new DiskHealthCheck(All, Scrubs, peers, layer.Maintenance, local.Monitored, local.Logger);
+        var health = new DiskHealthCheck(All, Scrubs, peers, layer.Maintenance, local.Monitored, local.Logger)
+        {
+            Replica = replica,
+        };
         layer.Maintenance.Corrupted = health.ReportAsync;
         Reporter = new HealReporter(layer.Proposer, local.Logger, objects.Jobs) { Corrupted = health.ReportAsync };
         objects.ShardFaulted += OnFault;

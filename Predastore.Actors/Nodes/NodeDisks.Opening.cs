@@ -1,5 +1,6 @@
 using Predastore.Actors.Nodes.Wire;
 using Predastore.Actors.Stores;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Nodes;
 
@@ -125,8 +126,11 @@ internal sealed partial class NodeDisks
         service.Withdraw(storageId);
         try
         {
-            await disk.StopAsync(stopping).ConfigureAwait(false);
-            await disk.Queue.Call(disk.Store.Dispose).ConfigureAwait(false);
+            Task closing = CloseOwnAsync();
+            await Task.WhenAny(closing.WaitAsync(DiskDeadlines.Hung, stopping)).ConfigureAwait(false);
+            if (!closing.IsCompleted && !stopping.IsCancellationRequested)
+                Fail(tries, $"it cannot be closed, because the drive that was at {disk.Folder} hangs. {OpenDisk.WhileCallsHang}");
+            await closing.ConfigureAwait(false);
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
@@ -143,6 +147,12 @@ internal sealed partial class NodeDisks
                 ? await disk.Queue.Call(() => opener.OpenAnew(disk, trouble)).ConfigureAwait(false)
                 : await JoinAsync(tries, renews, Vanished(gone)).ConfigureAwait(false);
         }).ConfigureAwait(false);
+
+        async Task CloseOwnAsync()
+        {
+            await disk.StopAsync(stopping).ConfigureAwait(false);
+            await disk.Queue.Call(disk.Store.Dispose).ConfigureAwait(false);
+        }
 
         string Vanished(string why) => $"{why}, so the disk disappeared while the node was running: mount it again. "
             + "If it is lost, mount an empty one in its place, "

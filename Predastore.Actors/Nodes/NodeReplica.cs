@@ -161,6 +161,9 @@ internal sealed class NodeReplica : IDisposable
 
     public bool IsHung => _watch.Health.IsStalled;
 
+    /// <summary>The directory in which its calls fail or hang just now; null while they work.</summary>
+    public string? TroubledDirectory => _watch.Health.Trouble is null ? null : _watch.Directory;
+
     /// <summary>What the node does about its fault, or what the operator must do; else empty.</summary>
     public string Outlook { get; set; } = "";
 

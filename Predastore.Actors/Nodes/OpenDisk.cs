@@ -7,6 +7,13 @@ namespace Predastore.Actors.Nodes;
 /// <summary>A disk that is open, and its actors. For one caller at a time.</summary>
 internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
 {
+    /// <summary>
+    /// A call that returns late continues with paths, and would change the files of a new drive. So nothing else is opened at
+    /// the path before the disk is closed.
+    /// </summary>
+    public const string WhileCallsHang = "A new drive at that path is used only when the hung calls have returned, as they "
+        + "normally do once the old drive is unplugged, or after a restart of the process";
+
     // The status and the metrics must respond when they are needed most.
     private static readonly TimeSpan StatsWaitMax = TimeSpan.FromMilliseconds(100);
 
@@ -29,6 +36,7 @@ internal sealed class OpenDisk(SegmentStore store, DiskThreads threads)
     /// <summary>Why it serves only reads, and what to do; null if it works, or is only full.</summary>
     public string? Failure => Health.Failure is { } failure
         ? $"{failure.Cause}. Check the drive of {Folder} and the kernel log, and replace the drive if it does not recover"
+            + (failure.Kind == DiskFailureKind.Hang ? $". {WhileCallsHang}" : "")
         : store.FailedForSpace ? null : store.Failure;
 
     /// <summary>Where the node has found it.</summary>

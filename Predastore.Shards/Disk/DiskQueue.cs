@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace Predastore.Shards.Disk;
 
 /// <summary>A disk did not answer in time, or has too many calls waiting. That says nothing about the data on it.</summary>
@@ -13,26 +11,33 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
 {
     public const int WaitingMax = 4096;
 
-    // Twice the long calls that one directory can have at once, such as scrubs and mirror transfers, so short ones never wait.
-    private const int DirectoryThreadsMax = 16;
-
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(20);
 
     // It belongs to the process, because a call that hangs outlives a node that restarts within the process.
-    private static readonly ConcurrentDictionary<string, DiskQueue> OfDirectories = [];
+    private static readonly DirectoryQueues OfDirectories = new(path => MountTable.Read().MountIdOf(path), TimeProvider.System);
 
     private readonly Dictionary<object, Task> _shared = [];
     private readonly LinkedList<Action> _waiting = [];
     private int _threads;
     private int _idle;
     private int _running;
-    private long _lastBegun;
+    private long _lastBegun, _busySince;
+
+    /// <summary>The timestamp since which some call has always been running; null if none is.</summary>
+    internal long? BusySince
+    {
+        get
+        {
+            lock (_waiting)
+                return _running > 0 ? _busySince : null;
+        }
+    }
 
     /// <summary>
     /// The queue of a data, replica or mirror directory, for all calls except the shard I/O of <see cref="DiskThreads"/>.
+    /// Do not keep it for longer than the drive is used: a new drive at the path may get another one.
     /// </summary>
-    public static DiskQueue Of(string directory)
-        => OfDirectories.GetOrAdd(directory, static path => new DiskQueue(path, DirectoryThreadsMax, TimeProvider.System));
+    public static DiskQueue Of(string directory) => OfDirectories.Of(directory);
 
     /// <summary>Runs work that must not be dropped. The caller bounds its amount, and the work handles its own errors.</summary>
     public void Post(Action work)
@@ -230,8 +235,9 @@ public sealed class DiskQueue(string name, int threadsMax, TimeProvider time)
             }
 
             _waiting.RemoveFirst();
-            _running++;
             _lastBegun = time.GetTimestamp();
+            if (_running++ == 0)
+                _busySince = _lastBegun;
             return first.Value;
         }
     }

@@ -58,6 +58,11 @@ public sealed partial class MountTable(string mountInfo, string fstab)
         return string.Join(' ', mount.Concat(files.Where(File.Exists).Select(TextOf)));
     }
 
+    /// <summary>
+    /// Names the mount that has a path; empty if the table does not tell. It follows no link, and so cannot hang with a drive.
+    /// </summary>
+    public string MountIdOf(string path) => MountOf(Path.GetFullPath(path)) is { } mount ? $"{mount[0]}/{mount[2]}" : "";
+
     /// <summary>The hardware below a folder. See <see cref="Drive.Of"/> for the thread to call this on.</summary>
     public Drive DriveOf(string folder) => MountOf(Resolve(folder, LinksMax)) is { } mount
         ? Drive.Of(mount[2], mount.SkipWhile(field => field != "-").ElementAtOrDefault(2) ?? "")

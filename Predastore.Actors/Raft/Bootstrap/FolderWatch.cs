@@ -28,6 +28,9 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
     /// <summary>The mirror behind the disk; null if there is none.</summary>
     public ReplicaMirror? Mirror { get; init; }
 
+    /// <summary>Where the replica reads and writes first.</summary>
+    public string Directory => Mirror?.MemberDirectories[0] ?? folder;
+
     /// <summary>True if the node knows no others. It could only wait for ever with a folder that has become part of a cluster.</summary>
     public bool IsAlone { get; init; }
 
@@ -50,7 +53,7 @@ internal sealed class FolderWatch(IDisk disk, IOrderedKvFactory databases, strin
 
     private void OnTimer()
     {
-        Task look = DiskQueue.Of(Mirror?.MemberDirectories[0] ?? folder).Share(this, () => Look(ReplicaFolder.JournalOf(folder)));
+        Task look = DiskQueue.Of(Directory).Share(this, () => Look(ReplicaFolder.JournalOf(folder)));
         lock (_lock)
         {
             // A look counts until the next one begins. So one that hangs on a former primary does not count for ever.

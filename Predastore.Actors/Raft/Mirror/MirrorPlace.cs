@@ -35,7 +35,7 @@ internal sealed class MirrorPlace(string folder, string? disk) : IDisposable
     public bool IsStuck => !_abandoned.IsCompleted;
 
     /// <summary>Runs long work, which must not hold up that of <see cref="Start"/>.</summary>
-    public DiskQueue Queue { get; } = DiskQueue.Of(folder);
+    public DiskQueue Queue => DiskQueue.Of(folder);
 
     public string this[string relative] => Path.Combine(folder, relative);
 

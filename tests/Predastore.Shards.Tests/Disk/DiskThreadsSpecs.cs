@@ -36,6 +36,29 @@ public sealed class DiskThreadsSpecs : IDisposable
     }
 
     [Fact]
+    public async Task New_drive_should_not_wait_for_the_calls_to_the_hung_one_at_its_path()
+    {
+        (string mount, int looks) = ("old", 0);
+        var queues = new DirectoryQueues(_ => (mount, looks++).mount, _time);
+        _time.Advance(DiskDeadlines.Hung);
+        DiskQueue old = queues.Of("/mnt/d");
+        Assert.Equal(0, looks);
+        _ = Enumerable.Range(0, DirectoryQueues.ThreadsMax).Select(key => old.Share(key, Hang)).ToArray();
+        await Poll.UntilAsync(() => _hung == DirectoryQueues.ThreadsMax, Limit);
+
+        // The same drive gets no more threads, however long it hangs.
+        for (int round = 0; round < 3; round++)
+        {
+            _time.Advance(DiskDeadlines.Hung);
+            Assert.Same(old, queues.Of("/mnt/d"));
+        }
+
+        mount = "new";
+        _time.Advance(DiskDeadlines.Look);
+        Assert.True(await queues.Of("/mnt/d").Share(0, () => true).WaitAsync(Limit));
+    }
+
+    [Fact]
     public async Task Repeated_call_should_hold_one_thread_of_a_hung_disk_and_delay_nobody_after_its_limit()
     {
         var queue = new DiskQueue("test", 2, _time);
