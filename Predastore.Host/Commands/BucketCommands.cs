@@ -3,9 +3,11 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Predastore.Host.Client;
 using Predastore.Host.Client.Buckets;
+using Predastore.Host.Commands.Admin;
 using Predastore.Host.Commands.Help;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Protocol;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands;
@@ -16,9 +18,9 @@ internal sealed class BucketCommands(CommandContext context)
     private static readonly string[] SwitchValues =
         ["off", "yes", "enable", "enabled", "disabled", "suspended", "compliance", "governance"];
 
-    public Command Create() => new("bucket", "Create and list buckets, set their anonymous access, and show their usage.")
+    public Command Create() => new("bucket", "Create and list buckets, show their settings and usage, and publish them.")
     {
-        Ensure(), List(), Anonymous(), Usage(),
+        Ensure(), List(), Info(), Anonymous(), Usage(),
     };
 
     private static Argument<string> Name() => new("NAME") { Description = "The bucket." };
@@ -72,6 +74,38 @@ internal sealed class BucketCommands(CommandContext context)
             buckets.ForEach(bucket => Tables.Row(table, bucket.Name, bucket.Created));
             Tables.ConsoleFor(context).Write(table);
         });
+    }
+
+    private Command Info()
+    {
+        (Argument<string> name, Option<bool> json) = (Name(), CommonOptions.Json());
+        var command = new Command(
+            "info", "Show the size, the quota and the settings of a bucket. It leaves out what your key may not read.")
+        {
+            name, json,
+        };
+        return Connect(command, async (session, flags) =>
+        {
+            BucketInfo info = await BucketInfo.ReadAsync(session, flags.GetRequiredValue(name));
+            if (flags.GetValue(json))
+                context.Out.WriteLine(JsonSerializer.Serialize(info, BucketJson.Default.BucketInfo));
+            else
+                Show(info);
+        });
+    }
+
+    private void Show(BucketInfo info)
+    {
+        IEnumerable<(string Title, string? Value)> usage = info.Usage is { } used
+            ? QuotaCommands.Titles.Zip(QuotaCommands.Cells(used.Used, used.Quota, used.RewindBytes))
+                .Select(cell => (cell.First, (string?)(cell.Second is "" ? "none" : cell.Second))).Prepend(("Account", used.Account))
+            : [("Size and quota", null)];
+        foreach ((string title, string? value) in usage.Prepend(("Bucket", info.Name))
+            .Concat(BucketInfo.Parts.Select(part => (part.Title, info.Settings[part.Resource]))))
+            context.Out.WriteLine($"{title,-20} {SafeText.Line(value ?? "(access denied)")}");
+        context.Out.WriteLine($"'s3d admin access bucket {info.Name}' shows who can use it.");
+        if (info.Usage is { Counting: true })
+            context.Out.WriteLine("The cluster is still counting older data, so the figures are too low.");
     }
 
     private Command Anonymous()
@@ -157,6 +191,7 @@ internal sealed class BucketCommands(CommandContext context)
 
 /// <summary>The JSON output of <c>s3d bucket</c>, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true)]
+[JsonSerializable(typeof(BucketInfo))]
 [JsonSerializable(typeof(List<ListedBucket>))]
 [JsonSerializable(typeof(List<PrefixUsage>))]
 internal sealed partial class BucketJson : JsonSerializerContext;

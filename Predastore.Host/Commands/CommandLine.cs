@@ -33,6 +33,7 @@ internal static class CommandLine
         root.Subcommands.Add(RestoreCommand.Create(context));
         root.Subcommands.Add(new BucketCommands(context).Create());
         root.Subcommands.Add(new ProfileCommands(context).Create());
+        root.Subcommands.Add(VersionCommand.Create(context));
         root.Subcommands.Add(Completion.Create(context));
         root.Subcommands.Add(HelpCommand.Create(context, root));
         root.AddShortNames();

@@ -57,8 +57,8 @@ internal sealed class GrowCommand(CommandContext context)
     public Command Create()
     {
         var command = new Command(
-            "grow", "Add hosts to a cluster's setup directory, and regenerate the files of all hosts. "
-                + "Without options, only regenerate the files.")
+            "grow", "Add hosts to the directory of 's3d setup', and regenerate the files of all hosts. "
+                + "Without options, only regenerate the files. A host without such files joins with 's3d server --join'.")
         {
             _hosts, _disks, _voter, _shards, _output, _server, _name, _plain, _masters, GrowFinishCommand.Create(context),
         };

@@ -18,8 +18,9 @@ internal static class RestoreCommand
         Option<bool> fromDisks = new("--from-disks") { Description = "The same as 's3d restore from-disks'." };
         Option<bool> list = new("--list") { Description = "With --from-disks: the same as 's3d restore list-copies'." };
         var command = new Command(
-            "restore", "Restore a server, a node, the metadata or single objects. The older form without a subcommand "
-                + "(--from or --from-disks, with --server, --config or --out) still works.")
+            "restore", "Restore objects from a backup into the running store; for a whole store, use 's3d recover'. "
+                + "The older form without a subcommand (--from or --from-disks, with --server, --config or --out) "
+                + "still works.")
         {
             flags.From, flags.At, fromDisks, list, flags.Copy, flags.Node, flags.Config, flags.Server, flags.BasePath, flags.Keys,
             flags.Out, flags.Accept, flags.Replace, flags.SkipVerify,

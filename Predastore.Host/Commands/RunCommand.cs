@@ -19,8 +19,8 @@ internal static class RunCommand
 
     public static RootCommand Create(CommandContext context)
     {
-        var root = new RootCommand(
-            "Predastore: a distributed, S3-compatible object store. Without a command, s3d runs the nodes of a cluster file.");
+        var root = new RootCommand("Predastore: a distributed, S3-compatible object store. Start one with 's3d server DIR'. "
+            + "Without a command, s3d runs the nodes of a cluster file.");
         var flags = new SettingFlags([.. FileSetting.Flags.Rows, .. FileSetting.Tls.Rows, .. NodeSetting.All]);
         flags.AddTo(root);
         root.SetAction((result, cancellation) => CommandLine.GuardAsync(

@@ -40,6 +40,9 @@ internal sealed record IamCaller(
     /// <summary>True for an import or a repair. The caller has not written the policies, so they grant no admin action.</summary>
     public bool CopiesPolicies { get; init; }
 
+    /// <summary>The policies that exist without being stored, besides the built-in ones; null for none.</summary>
+    public StockPolicySource? StockPolicies { get; init; }
+
     /// <summary>True if a client has asked for a change, and will take a success to mean that it is in force.</summary>
     public bool ExpectsChange { get; init; }
 

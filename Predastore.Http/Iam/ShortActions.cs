@@ -25,6 +25,15 @@ internal static class ShortActions
         ["AllowGroup"] = AllowGroupAsync,
         ["DisallowGroup"] = Named.Delete(GroupRoles.FindAsync),
         ["RemoveUser"] = RemoveUserAsync,
+        ["SetUserStatus"] = async call =>
+        {
+            IdentityRow user = await call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
+            string status = call.Needed("Status");
+            if (status is not ("Active" or "Inactive"))
+                throw IamError.Invalid("Status must be Active or Inactive.");
+            await UserStatus.SetUserAsync(call, user, isDisabled: status == "Inactive");
+            return [];
+        },
         ["AddKey"] = AddKeyAsync,
         ["RemoveKey"] = Named.Delete(KeyAsync),
         ["SetKeyStatus"] = Named.Change(KeyAsync, KeyActions.SetStatus),
@@ -53,6 +62,7 @@ internal static class ShortActions
             return [];
         },
         ["SetPolicy"] = SetPolicyAsync,
+        ["GetPolicyDocument"] = GetPolicyAsync,
         ["GrantRights"] = async call =>
         {
             IdentityRow row = call["GroupName"] is { } group
@@ -154,19 +164,43 @@ internal static class ShortActions
         ? call.FindAsync(IdentityType.IdentityGroup, group)
         : call.FindAsync(IdentityType.IdentityUser, call.Needed("UserName"));
 
-    private static async Task<IdentityRow> PolicyAsync(IamCall call, string name)
+    private static async Task<IdentityRow> PolicyAsync(IamCall call, string name, bool attaches = false)
     {
         if (name.StartsWith("arn:", StringComparison.Ordinal))
             return await Attachments.FindPolicyAsync(call, name);
-        return await call.PeekAsync(IdentityType.IdentityPolicy, name) ?? await Attachments.FindPolicyAsync(call, Arns.BuiltInPolicy + name);
+        return await call.PeekAsync(IdentityType.IdentityPolicy, name)
+            ?? (call.Caller.StockPolicies is { } stock ? await stock(call, name, attaches) : null)
+            ?? await Attachments.PeekPolicyAsync(call, Arns.BuiltInPolicy + name)
+            ?? throw IamError.NoSuchEntity($"The policy {name}");
+    }
+
+    private static async Task<object?[]> GetPolicyAsync(IamCall call)
+    {
+        string name = call.Needed("PolicyName");
+        if ((call["UserName"], call["GroupName"]) is (not null, not null))
+            throw IamError.Invalid("Specify either a user or a group.");
+        if ((call["UserName"] ?? call["GroupName"]) is not null)
+        {
+            IdentityRow holder = await HolderAsync(call);
+            NamedPolicy inline = holder.Inline.FirstOrDefault(one => one.Name == name)
+                ?? throw IamError.NoSuchEntity($"The inline policy {name} of {holder.Name}");
+            return [new XElement("PolicyDocument", inline.Text.ToStringUtf8())];
+        }
+
+        IdentityRow policy = await PolicyAsync(call, name);
+        return
+        [
+            new XElement("Arn", Attachments.ArnOf(policy)),
+            new XElement("PolicyDocument", PolicyTexts.Default(policy).Text.ToStringUtf8()), await RemarksAsync(call, policy),
+        ];
     }
 
     // Returns what the policies that it attaches say in vain.
     private static async Task<XElement> GiveRightsAsync(IamCall call, IdentityRow row)
     {
         var policies = new List<IdentityRow>();
-        foreach (string name in call.Members("Policies"))
-            policies.Add(await PolicyAsync(call, name));
+        foreach (string name in call.Members("Policies").Distinct())
+            policies.Add(await PolicyAsync(call, name, attaches: true));
         row.Policies.AddRange([.. policies.Select(policy => policy.Id).Except(row.Policies)]);
 
         NamedPolicy? old = row.Inline.FirstOrDefault(inline => inline.Name == BucketRights);

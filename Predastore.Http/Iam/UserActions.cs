@@ -19,7 +19,11 @@ internal static class UserActions
             call.Require(Arns.Of(IdentityType.IdentityUser, call.Account, "/", ""));
             (List<IdentityRow> users, IEnumerable<XElement> end) = await Paging.PageAsync(call, IdentityType.IdentityUser);
             Boundaries boundaries = await Boundaries.FindAsync(call, users);
-            return [IamXml.List("Users", users, user => Content(user, boundaries)), .. end];
+            return [IamXml.List("Users", users, user => new[] { Content(user, boundaries), StatusOf(user) }), .. end];
+
+            // IAM has no such field, so only the admin API shows it.
+            object? StatusOf(IdentityRow user)
+                => call.Caller.IsAuthorized ? new XElement("Status", user.Inactive ? "Inactive" : "Active") : null;
         },
         ["UpdateUser"] = call => Named.RenameAsync(call, IdentityType.IdentityUser, "UserName", "NewUserName", 64),
         ["DeleteUser"] = DeleteAsync,

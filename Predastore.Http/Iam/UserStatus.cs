@@ -23,6 +23,28 @@ internal static class UserStatus
         call.Put(userOrGroup);
     }
 
+    /// <summary>What 'user disable' and 'user enable' do, in <c>s3d</c> and in <c>mc</c>.</summary>
+    /// <exception cref="IamError">The status would have no effect.</exception>
+    public static async Task SetUserAsync(IamCall call, IdentityRow user, bool isDisabled)
+    {
+        bool wasDisabled = user.Inactive;
+        await SetAsync(call, user, isDisabled);
+
+        // To mc, the key with the user's name is the user. The import deactivates it for a disabled user.
+        // Undoing 'user disable' must not also bring back a key that was revoked separately.
+        if (!wasDisabled && !user.Inactive
+            && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
+            && key.Owner == user.Id)
+        {
+            // Only a revocation ends the sessions of a key.
+            if (key.SessionsFromMs != 0)
+                throw IamError.Invalid("The user is enabled, but their key was revoked: 's3d admin key enable' undoes that.");
+            KeyActions.SetStatus(call, key, isInactive: false);
+        }
+
+        call.Target = $"user {user.Name}, {(isDisabled ? "disabled" : "enabled")}";
+    }
+
     private static async Task RequireSupportAsync(IamCall call)
     {
         call.RequireLevel(Feature.DisabledUsers, "Disabling a user or group");

@@ -71,7 +71,7 @@ public static class AdminRoutes
             """),
         new("CreateUser", Identity: "AddUser, CreateUser, SetUser, TagUser, UntagUser, UpdateUser", Mc: "PUT add-user"),
         new("DeleteUser", Identity: "DeleteLoginProfile, DeleteUser, RemoveUser", Mc: "DELETE remove-user"),
-        new("EnableUser", Mc: "PUT set-user-status"),
+        new("EnableUser", Identity: "SetUserStatus", Mc: "PUT set-user-status"),
         new("ListGroups", Identity: "ListGroups", Mc: "GET groups"),
         new("GetGroup", Identity: "GetGroup, ListAttachedGroupPolicies, ListGroupPolicies", Mc: "GET group"),
         new("AddUserToGroup", Identity: "AddGroup, AddUserToGroup, CreateGroup, UpdateGroup", Mc: "PUT update-group-members"),
@@ -80,7 +80,8 @@ public static class AdminRoutes
         new("ListUserPolicies", Identity: "ListEntitiesForPolicy, ListPolicies",
             Mc: "GET list-canned-policies, GET idp/builtin/policy-entities, GET idp/ldap/policy-entities"),
         new("GetPolicy", Mc: "GET info-canned-policy", Identity: """
-            GetGroupPolicy, GetPolicy, GetPolicyVersion, GetRolePolicy, GetUserPolicy, ListPolicyTags, ListPolicyVersions
+            GetGroupPolicy, GetPolicy, GetPolicyDocument, GetPolicyVersion, GetRolePolicy, GetUserPolicy, ListPolicyTags,
+            ListPolicyVersions
             """),
         new("CreatePolicy", Mc: "PUT add-canned-policy", Identity: """
             CreatePolicy, CreatePolicyVersion, PutGroupPolicy, PutRolePolicy, PutUserPolicy, SetDefaultPolicyVersion, SetPolicy,

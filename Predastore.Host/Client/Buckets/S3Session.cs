@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Host.Config;
+using Predastore.Http.Admin;
 using Predastore.Http.Outbound;
 
 namespace Predastore.Host.Client.Buckets;
@@ -59,6 +60,20 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
 
             if (time.GetElapsedTime(started) >= Wait)
                 throw failures.ToError();
+        }
+    }
+
+    /// <summary>Runs an admin action that changes nothing. Returns null if the key may not.</summary>
+    public async Task<TAnswer?> TryAdminAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
+        where TAnswer : class
+    {
+        try
+        {
+            return await new AdminClient(time).RunAsync(target, action, request, AdminClient.ActionTimeout, cancel);
+        }
+        catch (StartupException error) when (NodeFailures.IsDenial(error))
+        {
+            return null;
         }
     }
 

@@ -15,7 +15,7 @@ internal static class AdminCommand
 {
     public static Command Create(CommandContext context)
     {
-        var admin = new Command("admin", "Manage a running cluster.")
+        var admin = new Command("admin", "Manage a running store: users, disks, hosts, backups, settings and more.")
         {
             ProblemCommands.Create(context),
             AlertCommands.Create(context),

@@ -11,7 +11,8 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin node</c>: whole nodes, with their metadata replica and their disks.</summary>
 internal static class NodeCommands
 {
-    public static Command Create(CommandContext context) => new("node", "List, add, replace and remove nodes without downtime, and schedule their maintenance.")
+    public static Command Create(CommandContext context) => new("node",
+        "List and remove hosts, and schedule their maintenance. To add one, use 's3d token'.")
     {
         context.Verb(NodeActions.List, ShowList),
         context.Verb(NodeActions.Add, Show, Follow),

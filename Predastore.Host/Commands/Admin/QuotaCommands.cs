@@ -28,7 +28,7 @@ internal static class QuotaCommands
 
     private static void Show(IAnsiConsole console, UsageList usage)
     {
-        Table table = Tables.New("Bucket", "Account", "Objects", "Size", "Delete markers", "Open uploads", "Quota", "Rewind");
+        Table table = Tables.New(["Bucket", "Account", .. Titles]);
         foreach (BucketUsage bucket in usage.Buckets)
             Tables.Row(table, [bucket.Name, bucket.Account, .. Cells(bucket.Used, bucket.Quota, bucket.RewindBytes)]);
         foreach (AccountUsage account in usage.Accounts)
@@ -50,7 +50,10 @@ internal static class QuotaCommands
             console.WriteLine($"There are more buckets. 's3d admin usage --after {usage.Next}' shows them.");
     }
 
-    private static string[] Cells(UsedAmount used, QuotaLimits? quota, long rewindBytes)
+    /// <summary>The titles of <see cref="Cells"/>.</summary>
+    public static string[] Titles => ["Objects", "Size", "Delete markers", "Open uploads", "Quota", "Rewind"];
+
+    public static string[] Cells(UsedAmount used, QuotaLimits? quota, long rewindBytes)
     {
         string?[] limits =
         [

@@ -13,7 +13,7 @@ namespace Predastore.Host.Commands.Admin;
 /// <summary><c>s3d admin storage</c>: which disks take part, and scrub on demand.</summary>
 internal static class StorageCommands
 {
-    public static Command Create(CommandContext context) => new("disk", "List, add, drain, replace and scrub disks.")
+    public static Command Create(CommandContext context) => new("disk", "List, drain and scrub disks, and renew failed ones.")
     {
         context.Verb(StorageActions.List, ShowList),
         context.Verb(StorageActions.Add, ShowList),

@@ -20,9 +20,16 @@ internal sealed class CommandExamples(RootCommand root)
     /// <summary>The examples that run this command itself.</summary>
     public IEnumerable<string> Of(Command command) => _byCommand[command];
 
-    /// <summary>The examples for its help: its own, and one for each of its first subcommands.</summary>
-    public IEnumerable<string> ForHelp(Command command)
-        => Of(command).Concat(command.Subcommands.SelectMany(child => ForHelp(child).Take(1)).Take(FromSubcommandsMax));
+    /// <summary>The examples for its help: its own, and one for each of its first subcommands, or of its groups.</summary>
+    public IEnumerable<string> ForHelp(Command command, string path)
+    {
+        CommandGroup[] groups = [.. CommandGroups.Of(command, path)];
+        IEnumerable<Command> first = groups is [var only] ? only.Commands : groups.SkipLast(1).Select(group => group.Commands[0]);
+        IEnumerable<string> below = first.SelectMany(child => ForHelp(child, $"{path} {child.Name}").Take(1)).Take(FromSubcommandsMax);
+
+        // The program's own examples are for cluster files.
+        return command == root ? below.Concat(Of(command)) : Of(command).Concat(below);
+    }
 
     private static Command Find(Command command, string line)
     {

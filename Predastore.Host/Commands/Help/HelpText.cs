@@ -40,8 +40,7 @@ internal static class HelpText
     public static IEnumerable<string> OptionNames(Command command)
         => command.Options.Where(option => !option.Hidden).Select(option => option.Name).Union(["--help"]);
 
-    public static IEnumerable<HelpRow> Subcommands(Command command) => Children(command)
-        .Select(child => new HelpRow(string.Join(", ", [child.Name, .. child.Aliases]), Summary(child)));
+    public static HelpRow RowOf(Command command) => new(string.Join(", ", [command.Name, .. command.Aliases]), Summary(command));
 
     /// <summary>The first sentence of a command's description.</summary>
     public static string Summary(Command command) => (command.Description ?? "").Split(". ")[0].TrimEnd('.') + ".";

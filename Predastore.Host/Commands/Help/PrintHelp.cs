@@ -27,11 +27,14 @@ internal sealed class PrintHelp(CommandContext context, RootCommand root) : Sync
             context.Out.WriteLine(line);
         Section("Usage", HelpText.Usage(command, path));
         Section("Aliases", command.Aliases);
-        Section("Commands", Columns(HelpText.Subcommands(command), width));
+        int indent = IndentOf(HelpText.Children(command).Select(HelpText.RowOf));
+        foreach (CommandGroup group in CommandGroups.Of(command, path))
+            Section(group.Title, Columns(group.Commands.Select(HelpText.RowOf), width, indent));
         Section("Arguments", Columns(HelpText.Arguments(command), width));
-        Section("Options", Columns(HelpText.Options(command), width));
+        Section(command == root ? "Options without a command, for cluster files" : "Options",
+            Columns(HelpText.Options(command), width));
         Section("Connection options", Columns(HelpText.ConnectionOptions(command), width));
-        Section("Examples", new CommandExamples(root).ForHelp(command));
+        Section("Examples", new CommandExamples(root).ForHelp(command, path));
     }
 
     private void Section(string title, IEnumerable<string> lines)
@@ -41,11 +44,14 @@ internal sealed class PrintHelp(CommandContext context, RootCommand root) : Sync
             context.Out.Write($"\n{title}:\n{body}");
     }
 
+    private static int IndentOf(IEnumerable<HelpRow> rows)
+        => rows.Select(row => row.Syntax.Length).Where(length => length <= SyntaxColumnsMax).DefaultIfEmpty().Max() + 2;
+
     // A syntax that is too long for the first column gets a line of its own.
-    private static IEnumerable<string> Columns(IEnumerable<HelpRow> source, int width)
+    private static IEnumerable<string> Columns(IEnumerable<HelpRow> source, int width, int? sharedIndent = null)
     {
         HelpRow[] rows = [.. source];
-        int indent = rows.Select(row => row.Syntax.Length).Where(length => length <= SyntaxColumnsMax).DefaultIfEmpty().Max() + 2;
+        int indent = sharedIndent ?? IndentOf(rows);
         foreach (HelpRow row in rows)
         {
             string left = row.Syntax;

@@ -5,8 +5,8 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Exposure;
 using Predastore.Http.Admin.Quotas;
 using Predastore.Http.Admin.Reviews;
-using Predastore.Http.Admin.Users;
 using Predastore.Http.Migration;
+using Predastore.Http.Minio;
 using Predastore.Http.Requests;
 using Predastore.Http.Server;
 
@@ -21,7 +21,7 @@ internal sealed class AccessFeature(NodeContext context) : NodeFeature
     public override IEnumerable<AdminAction> Actions(Gate gate) =>
     [
         .. new ReviewAdmin(gate, context.RootAccount).Actions(),
-        .. new IdentityAdmin(gate, context.RootAccount).Actions(), .. new QuotaAdmin(gate).Actions(),
+        .. StockPolicies.AdminOf(gate, context.RootAccount).Actions(), .. new QuotaAdmin(gate).Actions(),
         .. new PublicAccessAdmin(gate, new MinioOrigins(gate)).Actions(),
     ];
 

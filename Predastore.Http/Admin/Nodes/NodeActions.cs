@@ -12,13 +12,14 @@ public static class NodeActions
 
     public static readonly AdminContract<NodeTarget, NodeChange> Add = new(
         "node/add", AdminEffect.Changes, NodeJson.Default.NodeTarget, NodeJson.Default.NodeChange,
-        "Cancel the removal of a node, of its replica or of its disks, or wait until a new node is part of the cluster.")
+        "Cancel the removal of a node; a new host joins with 's3d token' instead. This also cancels the removal of its replica "
+            + "or its disks, and waits until a node that is joining is part of the cluster.")
     {
         Needs = ["admin:ManageNodes"],
         UnderLock = LockRule.Allowed,
         MayChangeNothing = true,
         Flags = [Node],
-        Examples = ["node add --node 4 --config cluster.toml", "node replace --node 2 --config cluster.toml"],
+        Examples = ["node add --node host4", "node replace --node host2"],
     };
 
     public static readonly AdminContract<NodeTarget, NodeChange> Remove = new(

@@ -12,8 +12,8 @@ public static class StorageActions
 
     public static readonly AdminContract<StorageIds, StorageList> Add = new(
         "storage/add", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Add disks to the ring, or update their host, zone and weight from the cluster file. "
-            + "Their nodes must be running with these disks.")
+        "Cancel the drain of disks, and put them back into the ring. A new disk needs no command: restart its host with its "
+            + "directory. With a cluster file, this also adds listed disks, and updates their host, zone and weight.")
     { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk add --id 7 8"] };
 
     public static readonly AdminContract<StorageIds, StorageList> Drain = new(
@@ -28,7 +28,8 @@ public static class StorageActions
 
     public static readonly AdminContract<StorageReplacement, StorageList> Replace = new(
         "storage/replace", AdminEffect.Changes, StorageJson.Default.StorageReplacement, StorageJson.Default.StorageList,
-        "Replace one disk with another. The data of the old disk moves to the other disks of the ring.")
+        "Drain one disk in favour of another that is already open; for a failed disk, use 's3d admin disk renew'. "
+            + "The data of the old disk moves to the other disks of the ring.")
     {
         Needs = ["admin:ManageDisks"],
         UnderLock = LockRule.Allowed,
@@ -42,8 +43,8 @@ public static class StorageActions
 
     public static readonly AdminContract<StorageIds, StorageList> Renew = new(
         "storage/renew", AdminEffect.Changes, StorageJson.Default.StorageIds, StorageJson.Default.StorageList,
-        "Reinitialize the empty directories of lost disks as new disks, even if nothing is mounted on them. "
-            + "The cluster then rebuilds their shards.")
+        "Confirm that failed disks were replaced by empty ones at the same paths. This accepts a directory even if nothing is "
+            + "mounted on it. The cluster then rebuilds their shards.")
     { Needs = ["admin:ManageDisks"], UnderLock = LockRule.Allowed, Flags = [Ids], Examples = ["disk renew --id host2:/mnt/disk2"] };
 
     public static readonly AdminContract<StorageIds, ScrubStart> Scrub = new(

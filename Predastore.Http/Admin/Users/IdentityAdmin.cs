@@ -28,6 +28,9 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     /// <summary>True if an import also creates the identities that were removed after an earlier import.</summary>
     internal bool RestoresRemoved { get; init; }
 
+    /// <inheritdoc cref="IamCaller.StockPolicies"/>
+    internal StockPolicySource? StockPolicies { get; init; }
+
     /// <summary>The actions that <c>identity/read</c> and <c>identity/change</c> accept besides those of the IAM API.</summary>
     public static IReadOnlyList<string> AdminOnlyActions => AdminOnly.Keys;
 
@@ -56,6 +59,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         IamCaller caller = CallerOf(admin, account) with
         {
             Account = isOfAccounts ? "" : account,
+            StockPolicies = StockPolicies,
             RouteDenial = access == RouteAccess.Full ? null : () => AdminRights.DenialOf(admin.Key!, route, admin.Facts),
         };
 

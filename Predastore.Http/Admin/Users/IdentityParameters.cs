@@ -25,6 +25,7 @@ internal static class IdentityParameters
         CreateUser: UserName Path PermissionsBoundary {Tags}
         UpdateUser: UserName NewUserName NewPath
         DeleteUser RemoveUser DeleteLoginProfile DeleteUserPermissionsBoundary CreateAccessKey: UserName
+        SetUserStatus: UserName Status
         AddUser: UserName Groups.member.N {Rights}
         SetUser: UserName AccessKeyId SecretAccessKey {Rights}
         AddKey: UserName AccessKeyId SecretAccessKey Description {May}

@@ -41,6 +41,15 @@ internal static class McPolicies
         MinioOriginals.KeepPolicy(row, MinioPolicy.IsEmpty(document) ? null : document.GetRawText());
     }
 
+    /// <inheritdoc cref="StockPolicySource"/>
+    public static async Task<IdentityRow?> FindStockAsync(IamCall call, string name, bool stores)
+    {
+        IdentityRow? policy = StockPolicies.All.ContainsKey(name) ? OfStock(call, name) : null;
+        if (policy is not null && stores)
+            await StoreStockAsync(call, policy);
+        return policy;
+    }
+
     private static ByteString Translate(JsonElement policy)
     {
         var conversion = new MinioPolicy { HasDirectory = true };
@@ -190,13 +199,15 @@ internal static class McPolicies
         if (holder.Policies.Count >= Attachments.AttachedMax)
             throw IamError.Limit($"{holder.Name} can have at most {Attachments.AttachedMax} policies. Merge some of them.");
         if (isNew)
-        {
-            await PutPolicyAsync(call, policy);
-            call.MarkImplicit(policy);
-        }
-
+            await StoreStockAsync(call, policy);
         holder.Policies.Add(policy.Id);
         return true;
+    }
+
+    private static async Task StoreStockAsync(IamCall call, IdentityRow policy)
+    {
+        await PutPolicyAsync(call, policy);
+        call.MarkImplicit(policy);
     }
 
     private static async Task<(IdentityRow Policy, bool IsNew)> FindAsync(IamCall call, string name)

@@ -69,23 +69,7 @@ internal static class McUsers
     private static async Task<JsonNode?> SetStatusAsync(IamCall call, McCall asked)
     {
         IdentityRow user = await FindAsync(call, asked.Parameter("accessKey"));
-        string status = asked.Parameter("status");
-        bool wasDisabled = user.Inactive;
-        await UserStatus.SetAsync(call, user, McCall.MeansDisabled(status));
-
-        // To mc, the key with the user's name is the user. The import deactivates it for a disabled user.
-        // Undoing 'user disable' must not also bring back a key that was revoked separately.
-        if (!wasDisabled && !user.Inactive
-            && await call.FindAsync(IdentityType.IdentityKey, [user.Name]) is [{ Inactive: true } key]
-            && key.Owner == user.Id)
-        {
-            // Only a revocation ends the sessions of a key.
-            if (key.SessionsFromMs != 0)
-                throw IamError.Invalid("The user is enabled, but their key was revoked: 's3d admin key enable' undoes that.");
-            KeyActions.SetStatus(call, key, isInactive: false);
-        }
-
-        call.Target = $"user {user.Name}, {status}";
+        await UserStatus.SetUserAsync(call, user, McCall.MeansDisabled(asked.Parameter("status")));
         return null;
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
@@ -18,7 +19,61 @@ public sealed class BucketCommandSpecs : OneServerSpecs
         await PublishAsync(s3);
         await s3.DeleteObjectAsync("docs", "a+ é/b");
         Assert.Matches(@"a\+ é/\W+0\W+0 B\W+1\W+3 B\W+1", await _server.TypeAsync("bucket usage docs --prefix a+"));
+        await DescribeAsync(s3);
+        await LimitAsync();
         await RestoreAsync();
+    }
+
+    private async Task DescribeAsync(AmazonS3Client s3)
+    {
+        await _server.TypeAsync("admin quota set --bucket docs --objects 4");
+        await s3.PutBucketTaggingAsync("docs", [new Tag { Key = "team", Value = "a" }]);
+        await s3.PutLifecycleConfigurationAsync("docs", new LifecycleConfiguration
+        {
+            Rules = [new() { Status = "Disabled", Filter = new(), Expiration = new() { Days = 1 } }],
+        });
+
+        string info = Regex.Replace(await _server.TypeAsync("bucket info docs"), " +", " ");
+
+        Assert.All(
+            ["Objects 2", "Size 6 B", "Quota 50 % of 4 objects", "Versioning enabled", "Object Lock none", "Tags team=a",
+                "Lifecycle 1 rule, 1 disabled", "Region us-east-1", "Notifications none", "Bucket policy none"],
+            line => Assert.Contains($"\n{line}\n", info));
+        Assert.Contains("\"object-lock\": \"enabled, without", await _server.TypeAsync("bucket info locked --json"));
+        Assert.Contains("NoSuchBucket", await _server.TypeAsync("bucket info missing", 6));
+    }
+
+    // No mc has attached these policies of MinIO.
+    private async Task LimitAsync()
+    {
+        Assert.Contains("s3:GetObject", await _server.TypeAsync("admin policy show readonly"));
+        Assert.DoesNotContain("readonly", await _server.TypeAsync("admin policy list"));
+        await File.WriteAllTextAsync(_server["bob"], "a-long-secret");
+        string set = $"admin user set bob --id bob-key --secret-file {_server["bob"]} --policy";
+        string[] info = ["bucket", "info", "docs", "--endpoint", _server.Url];
+        Dictionary<string, string> bob = new() { ["S3D_ROOT_USER"] = "bob-key", ["S3D_ROOT_PASSWORD"] = "a-long-secret" };
+
+        await _server.TypeAsync($"{set} readonly readonly");
+        Assert.Matches(@"quota +\(access denied\)\nRegion +us-east-1\nVersioning +\(access", await InfoAsync());
+        await _server.TypeAsync($"{set} readwrite");
+        Assert.Matches("Versioning +enabled", await InfoAsync());
+        await _server.TypeAsync("admin user disable bob");
+        Assert.Matches(@"bob\W+Inactive", await _server.TypeAsync("admin user list"));
+        Assert.StartsWith("s3d: access denied", await InfoAsync());
+        await _server.TypeAsync("admin user enable bob");
+        Assert.Matches("Versioning +enabled", await InfoAsync());
+
+        string inline = await _server.TypeAsync("admin policy show bucket-rights --user ann");
+        await File.WriteAllTextAsync(_server["policy.json"], inline);
+        await _server.TypeAsync($"admin policy set copy --file {_server["policy.json"]}");
+        Assert.Equal(inline, await _server.TypeAsync("admin policy show copy"));
+        Assert.Contains("The policy missing", await _server.TypeAsync("admin policy show missing", 6));
+
+        async Task<string> InfoAsync()
+        {
+            CommandResult result = await S3dProcess.RunAsync(info, bob);
+            return result.Output + result.Error;
+        }
     }
 
     private async Task CreateAsync(AmazonS3Client s3)

@@ -42,7 +42,8 @@ internal sealed partial class CommandReference(RootCommand root)
         Table("Option", options.Where(row => !(connects && row == Json)).Select(row => ($"`{row.Syntax}`", row.Description)));
         if (connects)
             Paragraph($"Takes {(options.Contains(Json) ? "`--json` and " : "")}the [connection options](#connecting-the-cli).");
-        Table("Command", command.Subcommands.Select(child => (Link(child), HelpText.Summary(child))));
+        foreach (CommandGroup group in CommandGroups.Of(command, path))
+            Table(group.Title == "Commands" ? "Command" : Prose(group.Title), group.Commands.Select(child => (Link(child), HelpText.Summary(child))));
     }
 
     private string Link(Command command)

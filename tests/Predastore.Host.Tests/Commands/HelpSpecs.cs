@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json.Nodes;
 using Predastore.Host.Commands;
 using Predastore.Host.Commands.Help;
 using Predastore.Host.Config;
@@ -77,6 +78,35 @@ public sealed class HelpSpecs : CommandSpecs
         await _runner.RunAsync([.. command.Split(' '), "-h"]);
 
         Assert.Contains($"\n  {names}", _runner.Out.ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "server", "setup")]
+    [InlineData("admin", "user", "replica")]
+    [InlineData("restore", "object", "from-disks")]
+    public async Task Help_should_list_each_command_once_and_the_older_ones_last(string path, string current, string older)
+    {
+        string[] words = path.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        await _runner.RunAsync([.. words, "--help"]);
+        string[] parts = _runner.Out.ToString().Split("\nExamples:")[0].Split("\nOlder commands");
+
+        Assert.Contains($"\n  {current} ", parts[0], StringComparison.Ordinal);
+        Assert.Contains($"\n  {older} ", parts[1], StringComparison.Ordinal);
+        Assert.All(
+            CommandLine.Create(_runner.Context).Parse(words).CommandResult.Command.Subcommands,
+            child => Assert.Single(string.Concat(parts).Split('\n'), line => line.Split(' ', ',') is ["", "", var name, ..]
+                && name == child.Name));
+    }
+
+    [Fact]
+    public async Task Version_should_be_printed_without_a_cluster()
+    {
+        Assert.Equal(0, await _runner.RunAsync("version", "--json"));
+        string version = (string)JsonNode.Parse(_runner.Out.ToString())!["version"]!;
+
+        Assert.Matches(@"^\d+\.\d+\.\d+", version);
+        Assert.Equal(0, await _runner.RunAsync("version"));
+        Assert.Contains($"s3d {version} for linux-", _runner.Out.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -59,13 +59,14 @@ public sealed partial class QuotedCommandSpecs : CommandSpecs
         Assert.Contains(word, Rejected(Assert.Single(CommandsIn(source, root)), root));
     }
 
-    // Without quotes, only the name of a command tells a command line from a sentence about the program.
+    // Without quotes, only the name of a command tells a command line from a sentence about the program or its version.
     private static IEnumerable<string> CommandsIn(string source, RootCommand root)
     {
         string text = Concatenation().Replace(Comment().Replace(source, ""), "").Replace("{ThisProgram.Name}", "s3d");
         return from match in Quotation().Matches(text)
                let line = Placeholder().Replace(match.Groups["line"].Value, Value).Trim()
-               where match.Groups["quote"].Success || root.Subcommands.Any(command => command.Name == line.Split(' ')[0])
+               let name = line.Split(' ')[0]
+               where match.Groups["quote"].Success || (name != "version" && root.Subcommands.Any(command => command.Name == name))
                select line;
     }
 

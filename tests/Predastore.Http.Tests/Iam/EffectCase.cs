@@ -34,7 +34,7 @@ internal sealed record EffectCase(string Needs, bool GivesAccess, params string[
             "mc PUT add-user?accessKey=@ {'secretKey':'a-new-secret'}", $"import {Key("@")}"),
         new("EnableUser", GivesAccess: false,
             "SetKeyStatus AccessKeyId=@ Status=Inactive", "UpdateAccessKey UserName=@ AccessKeyId=@ Status=Inactive",
-            "mc PUT set-user-status?accessKey=@&status=disabled"),
+            "SetUserStatus UserName=@ Status=Inactive", "mc PUT set-user-status?accessKey=@&status=disabled"),
         new("DeleteUser", GivesAccess: false,
             "RemoveKey AccessKeyId=@", "DeleteAccessKey UserName=@ AccessKeyId=@", "RemoveUser UserName=@",
             "mc DELETE remove-user?accessKey=@"),

@@ -30,7 +30,7 @@ internal static class IdentityCommands
         };
         yield return new Command("user", "Manage the IAM users of an account.")
         {
-            Make("list", "List users.", "ListUsers", [], Table("Users", ("User", "UserName"), ("Created", "CreateDate"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
+            Make("list", "List users.", "ListUsers", [], Table("Users", ("User", "UserName"), ("Status", "Status"), ("Created", "CreateDate"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
             ReviewCommands.User(context),
             Make("add", "Add a user and print their access key. The user has only the permissions that the options grant.", "AddUser",
                 [(Needed("--name", "The user."), "UserName"), .. Rights(), (Policies(), "Policies"), (Several("--group", "A group to add the user to."), "Groups")], ShowKey).Create(context),
@@ -38,6 +38,10 @@ internal static class IdentityCommands
                 [(Needed("--name", "The user."), "UserName"), (Id(), "AccessKeyId"),
                     (new Option<FileInfo>("--secret-file") { Description = "A file with the secret key.", HelpName = "FILE", Required = true }, "SecretAccessKey"),
                     .. Rights(), (Policies(), "Policies")], Done("The user has this key and these permissions.")).Create(context),
+            Make("disable", "Disable a user: their keys stop working immediately, and their sessions end.", "SetUserStatus",
+                [(Needed("--name", "The user."), "UserName")], Done("The user is disabled."), ("Status", "Inactive")).Create(context),
+            Make("enable", "Enable a disabled user. Keys that were disabled separately stay disabled.", "SetUserStatus",
+                [(Needed("--name", "The user."), "UserName")], Done("The user is enabled."), ("Status", "Active")).Create(context),
             Make("remove", "Remove a user and their access keys. The keys stop working immediately.", "RemoveUser",
                 [(Needed("--name", "The user."), "UserName")], Done("The user and their keys are removed.")).Create(context),
         };
@@ -74,6 +78,7 @@ internal static class IdentityCommands
         {
             Make("list", "List policies, including the built-in ones.", "ListPolicies", [],
                 Table("Policies", ("Policy", "PolicyName"), ("Used by", "AttachmentCount"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
+            ShowPolicy(context),
             Make("set", "Create a policy, or replace its document. The change takes effect immediately.", "SetPolicy",
                 [(Needed("--name", "The policy."), "PolicyName"), (new Option<FileInfo>("--file") { Description = "The policy as JSON.", HelpName = "FILE", Required = true }, "PolicyDocument")],
                 (console, result) => console.MarkupLineInterpolated($"{result["Arn"]?.ToString()} is set.")).Create(context),
@@ -85,6 +90,19 @@ internal static class IdentityCommands
             AdministratorCommands.Disable().Create(context),
         };
     }
+
+    // Only the document goes to standard output, and without line wrapping, so that 'policy set --file' can read it.
+    private static Command ShowPolicy(CommandContext context) => (Make(
+        "show", "Print the document of a policy. With --user or --group, print one of their inline policies, such as bucket-rights.",
+        "GetPolicyDocument", [(Needed("--name", "The policy, by name or ARN."), "PolicyName"), .. Holder()], Done("")) with
+    {
+        Show = (_, answer) =>
+        {
+            context.Out.WriteLine($"{answer.Result["PolicyDocument"]}".ReplaceLineEndings().TrimEnd());
+            foreach (JsonNode? remark in answer.Result["Remarks"]?.AsArray() ?? [])
+                context.Error.WriteLine($"s3d: warning: {remark}");
+        },
+    }).Create(context);
 
     private static Command EndSessions(CommandContext context)
     {
@@ -105,7 +123,7 @@ internal static class IdentityCommands
 
     private static Option<string> Id() => Needed("--id", "The access key ID.", "ID");
 
-    private static Option<string[]> Policies() => Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess.");
+    private static Option<string[]> Policies() => Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess, or MinIO's readwrite.");
 
     private static (Option Flag, string Parameter)[] Member() => [(Needed("--name", "The group."), "GroupName"), (Needed("--user", "The user."), "UserName")];
 
