@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Files;
 using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 
@@ -25,11 +26,24 @@ internal static class EndpointFile
         }
     }
 
+    /// <summary>The port accepts connections long before the node serves, and a command must know its scheme by then.</summary>
+    public static void WriteEarlyRecord(CommandContext context, NodePlan node)
+    {
+        (string scheme, HostPort address) = node.Self.Ports.Main;
+        string host = LocalServer.EndpointOf(scheme, address).IdnHost;
+        if (node.Self is { Tls: null, Ports.Certificate: var files })
+        {
+            X509Certificate2? certificate = files is null ? null : new PublicCertificate(files).For(host, null).TargetCertificate;
+            WriteRecord(context, node, certificate, warns: false);
+        }
+    }
+
     /// <summary>Writes the <see cref="ServerRecord"/>. Commands reach a node with its own CA file through that file.</summary>
     /// <param name="context">Has the variables.</param>
-    /// <param name="node">Its ports are open.</param>
+    /// <param name="node">It has reserved its ports.</param>
     /// <param name="certificate">The one that it presents to its own host; null for plain HTTP.</param>
-    public static void WriteRecord(CommandContext context, NodePlan node, X509Certificate2? certificate)
+    /// <param name="warns">False if a failure is reported by a later call.</param>
+    public static void WriteRecord(CommandContext context, NodePlan node, X509Certificate2? certificate, bool warns = true)
     {
         (string scheme, HostPort address) = node.Self.Ports.Main;
         Uri endpoint = LocalServer.EndpointOf(scheme, address);
@@ -51,7 +65,7 @@ internal static class EndpointFile
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // A service account often has no writable home, and a plain server is found without the file.
-            if (certificate is not null)
+            if (certificate is not null && warns)
                 context.Error.WriteLine($"s3d: warning: commands on this host may need --endpoint: {error.Message}");
         }
 

@@ -66,7 +66,11 @@ internal static class MemberLoop
             nodes.SelectMany(node => node.UnfencedDisks.Select(disk => disk.Folder).Append(node.Db).OfType<string>()));
         using var locks = new FolderLocks();
         foreach (NodePlan node in nodes)
+        {
             await Preflight.CheckAsync(node, locks, process.Ports, attempt.Cancel);
+            EndpointFile.WriteEarlyRecord(context, node);
+        }
+
         foreach (Membership node in plan.Nodes)
             node.FollowRecovery(warning => attempt.Warn([warning]));
         attempt.Warn(nodes.SelectMany(NodeFiles.WarningsOf));

@@ -9,6 +9,7 @@ using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
 using Predastore.Host.Tests.Commands;
+using Predastore.Host.Tests.Deployment;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Client;
@@ -189,6 +190,31 @@ public sealed class ThisHostSpecs : CommandSpecs
         Record(door.Address.ToString(), certificate: door.CertificatePem);
 
         Assert.Equal(0, await waiting);
+    }
+
+    [Fact]
+    public async Task Server_should_be_found_from_the_moment_that_it_has_its_port()
+    {
+        using var server = new ServerRunner { Variables = { ["HOME"] = _temp["home"] } };
+        server.WriteCertificate("tls");
+
+        // The fake node never opens its gateway.
+        await server.StartAsync("server @/d --certs-dir @/tls");
+        StatusTarget target = Resolve($"S3D_ADDRESS={server.Host}:9100");
+
+        Assert.Equal([new Uri($"https://{server.Host}:9100")], target.Endpoints);
+        Assert.Contains($"secret {target.Credentials.SecretAccessKey}", server.Out);
+        Assert.Contains(await File.ReadAllTextAsync(server.Temp["tls/public.crt"]), await File.ReadAllTextAsync(target.PinnedFiles[0]));
+    }
+
+    [Fact]
+    public async Task Server_should_write_no_record_into_a_data_directory()
+    {
+        using var server = new ServerRunner { Variables = { ["HOME"] = "@/d" } };
+
+        await server.StartAsync("server @/d");
+
+        Assert.Equal([server.Temp["d/_predastore"]], Directory.GetFileSystemEntries(server.Temp["d"]));
     }
 
     [Theory]
