@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -14,6 +15,8 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly List<PageStep> _remaining = PageStep.Parse(Read(page));
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private string _pages = $"docs/{page}";
 
     public PageShell Shell { get; } = new();
 
@@ -25,6 +28,20 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
 
     /// <summary>The text of a page below <c>docs</c>.</summary>
     public static string Read(string name) => File.ReadAllText(Path.Combine(Checkout.Root, "docs", name));
+
+    /// <summary>Adds the blocks of another page, or only those that contain some words.</summary>
+    public void Include(string other, string only = "")
+    {
+        _pages += $" or docs/{other}";
+        _remaining.AddRange(PageStep.Parse(Read(other)).Where(step => step.Commands.Contains(only, StringComparison.Ordinal)));
+    }
+
+    /// <summary>Takes a block that the test runs in its own way, or whose output is only an illustration.</summary>
+    public string CommandsOf(string words) => Take(words).Commands;
+
+    /// <summary>Repeats commands that change nothing until their output contains a text, and returns that output.</summary>
+    public Task<string> WaitForAsync(string commands, string text) => WaitForOutputAsync(
+        new PageStep(commands, $"...{text}..."), async () => (await Shell.RunAsync(commands)).Output);
 
     /// <summary>Runs the first remaining block that contains <paramref name="words"/>, and returns its output.</summary>
     public async Task<string> RunAsync(string words, int exitCode = 0)
@@ -58,7 +75,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
     public async Task<string> TypeAsync(string commands, int exitCode = 0)
     {
         (int actualCode, string actual) = await Shell.RunAsync(commands);
-        output.WriteLine($"$ {commands.Trim()}\n{actual}");
+        Log(commands, actual);
         Assert.True(actualCode == exitCode, $"{commands}\nended with exit code {actualCode} instead of {exitCode}:\n{actual}");
         return actual;
     }
@@ -74,7 +91,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
     private PageStep Take(string words)
     {
         int index = _remaining.FindIndex(step => step.Commands.Contains(words, StringComparison.Ordinal));
-        Assert.True(index >= 0, $"docs/{page} has no further sh block with '{words}'.");
+        Assert.True(index >= 0, $"{_pages} has no further sh block with '{words}'.");
         PageStep step = _remaining[index];
         _remaining.RemoveAt(index);
         return new PageStep(Localize(step.Commands), Localize(step.Output));
@@ -83,7 +100,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
             => Replacements.Aggregate(text, (result, pair) => result.Replace(pair.Key, pair.Value, StringComparison.Ordinal));
     }
 
-    private async Task WaitForOutputAsync(PageStep step, Func<Task<string>> read)
+    private async Task<string> WaitForOutputAsync(PageStep step, Func<Task<string>> read)
     {
         Assert.NotEmpty(step.Output);
         string actual = "";
@@ -97,8 +114,12 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
             Assert.Fail(Mismatch(step, MissingLine(step, actual), actual));
         }
 
-        output.WriteLine($"$ {step.Commands.Trim()}\n{actual}");
+        Log(step.Commands, actual);
+        return actual;
     }
+
+    private void Log(string commands, string actual)
+        => output.WriteLine($"[{_clock.Elapsed.TotalSeconds:0} s] $ {commands.Trim()}\n{actual}");
 
     private string? MissingLine(PageStep step, string actual) => PageStep.FirstMissingLine(Mask(step.Output), Mask(actual));
 
@@ -106,7 +127,7 @@ internal sealed partial class PageRunner(string page, ITestOutputHelper output) 
         => Varying.Aggregate(Time().Replace(text, "*"), (result, pattern) => Regex.Replace(result, pattern, "*"));
 
     private string Mismatch(PageStep step, string? line, string actual)
-        => $"docs/{page} shows the line\n{line}\nfor\n{step.Commands}\nbut the output was:\n{actual}";
+        => $"{_pages} shows the line\n{line}\nfor\n{step.Commands}\nbut the output was:\n{actual}";
 
     [GeneratedRegex(@"\d{4}-\d\d-\d\d([ T]\d\d:\d\d(:\d\d(\.\d+)?)?)?")]
     private static partial Regex Time();

@@ -35,7 +35,7 @@ public sealed class CommandSyntaxSpecs : CommandSpecs
     [InlineData("admin usr list", "did you mean 's3d admin user'?")]
     [InlineData("admin user lsit", "did you mean 's3d admin user list'?")]
     [InlineData("admin user delete ann", "did you mean 's3d admin user remove'?")]
-    [InlineData("admin user frobnicate", "the commands are: list, add")]
+    [InlineData("admin user frobnicate", "the commands are: list, show, add")]
     [InlineData("user list", "did you mean 's3d admin user'?")]
     [InlineData("admin status", "did you mean 's3d status'?")]
     [InlineData("help admin usr", "did you mean 's3d admin user'?")]
