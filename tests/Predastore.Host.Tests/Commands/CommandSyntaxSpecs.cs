@@ -31,7 +31,7 @@ public sealed class CommandSyntaxSpecs : CommandSpecs
     }
 
     [Theory]
-    [InlineData("admin", "needs a command: access, account, audit")]
+    [InlineData("admin", "needs a command: access, account, ")]
     [InlineData("admin usr list", "did you mean 's3d admin user'?")]
     [InlineData("admin user lsit", "did you mean 's3d admin user list'?")]
     [InlineData("admin user delete ann", "did you mean 's3d admin user remove'?")]

@@ -92,6 +92,9 @@ public sealed class HelpSpecs : CommandSpecs
 
         Assert.Contains($"\n  {current} ", parts[0], StringComparison.Ordinal);
         Assert.Contains($"\n  {older} ", parts[1], StringComparison.Ordinal);
+        Assert.False(
+            parts[0].Contains(CommandGroups.Unplaced, StringComparison.Ordinal),
+            $"Add the new command to a line of CommandGroups.cs:{parts[0].Split(CommandGroups.Unplaced)[^1]}");
         Assert.All(
             CommandLine.Create(_runner.Context).Parse(words).CommandResult.Command.Subcommands,
             child => Assert.Single(string.Concat(parts).Split('\n'), line => line.Split(' ', ',') is ["", "", var name, ..]
