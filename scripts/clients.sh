@@ -48,6 +48,16 @@ from_debian() {
   chmod 755 "$CLIENTS/bin/$name"
 }
 
+# As from_debian, with the libraries that the package needs and this machine lacks.
+#   with_libraries PATH-OF-THE-PROGRAM PACKAGE
+with_libraries() {
+  local missing name=${1##*/}
+  from_debian "$@" || return 1
+  mapfile -t missing < <(apt-get install --simulate --no-install-recommends "$2" | awk '/^Inst lib/ { print $2 }')
+  from_debian "$@" "${missing[@]}" || return 1
+  sed -i "2s|^|LD_LIBRARY_PATH=\"$CLIENTS/debian/$name/usr/lib/$(uname -m)-linux-gnu\" |" "$CLIENTS/bin/$name"
+}
+
 from_python() {
   timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$CLIENTS/python" "$@"
 }
@@ -77,6 +87,7 @@ download() {
     delta-python) from_conda deltalake python delta-python ;;
     # Debian's nginx is old enough to speak HTTP/1.0 to the server by default.
     nginx) from_debian /usr/sbin/nginx nginx ;;
+    haproxy) with_libraries /usr/sbin/haproxy haproxy ;;
     slapd) from_debian /usr/sbin/slapd slapd ;;
     caddy | traefik | mailpit) from_conda "$1" "$1" "$1" ;;
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
@@ -95,7 +106,7 @@ download() {
 }
 
 (($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm \
-  sdk-js-2 delta-python nginx caddy traefik minio-python slapd mailpit
+  sdk-js-2 delta-python nginx haproxy caddy traefik minio-python slapd mailpit
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

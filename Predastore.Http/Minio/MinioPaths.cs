@@ -24,6 +24,10 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
             || name.Key.StartsWith("admin/v", StringComparison.Ordinal) || name.Key.StartsWith("kms/v", StringComparison.Ordinal)
             || IsMetrics($"/{Bucket}/{name.Key}"));
 
+    /// <summary>True for HAProxy's default health check. A browser's OPTIONS request always has an Origin.</summary>
+    public static bool IsOptionsProbe(HttpRequest request)
+        => HttpMethods.IsOptions(request.Method) && request.Headers.Origin.Count == 0;
+
     /// <summary>True for a path of MinIO's Prometheus metrics.</summary>
     public static bool IsMetrics(string path) => path.StartsWith("/minio/v2/metrics/", StringComparison.Ordinal)
         || path.StartsWith("/minio/metrics/v3", StringComparison.Ordinal);
@@ -38,7 +42,7 @@ internal sealed class MinioPaths(Gate gate, Func<bool> isReady)
             return request.Headers.Authorization.ToString().StartsWith("Bearer ", StringComparison.Ordinal);
         bool isHealth = name.Key.StartsWith("health/", StringComparison.Ordinal);
         if (isHealth && !HttpMethods.IsGet(request.Method) && !HttpMethods.IsHead(request.Method))
-            return false;
+            return IsOptionsProbe(request);
 
         // Nothing that users store may change the response to a probe. A proxy may add an Authorization header of its own.
         if (isHealth && !request.Headers.Authorization.ToString().StartsWith("AWS", StringComparison.Ordinal))

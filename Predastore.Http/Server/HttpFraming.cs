@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.AspNetCore.Http;
 using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
@@ -15,13 +16,24 @@ internal static class HttpFraming
         HttpRequest request = http.Request;
         if (HeaderSection.IsAmbiguous(request))
             http.Response.Headers.Connection = "close";
-        else if (request.Headers.Expect.Count > 0 && !HttpProtocol.IsHttp2(request.Protocol))
+        else if (request.Headers.Expect.Count > 0 && !HttpProtocol.IsHttp2(request.Protocol) && !ContinueEmptyBody(http))
             http.Response.OnStarting(CloseUnlessContinued, http);
         return HttpProtocol.IsHttp10(request.Protocol) ? AbortOnFailureAsync(http, serve) : serve(http);
     };
 
-    // A client that waited for 100 Continue in vain may or may not send its body. Kestrel sends none for an empty body either;
-    // botocore then misreads the next response on the connection, and hangs.
+    // Kestrel sends no 100 Continue for an empty body. botocore then misreads the next response on the connection, and hangs.
+    // Closing the connection does not help behind HAProxy, which keeps that of the client open. The response flushes these bytes.
+    private static bool ContinueEmptyBody(HttpContext http)
+    {
+        if (http.Request is not { ContentLength: 0, Protocol: "HTTP/1.1" }
+            || http.Features.Get<Http10Reader>() is not { } transport
+            || !string.Equals(http.Request.Headers.Expect, "100-continue", StringComparison.OrdinalIgnoreCase))
+            return false;
+        transport.Output.Write("HTTP/1.1 100 Continue\r\n\r\n"u8);
+        return true;
+    }
+
+    // A client that waited for 100 Continue in vain may or may not send its body.
     private static Task CloseUnlessContinued(object state)
     {
         var http = (HttpContext)state;

@@ -31,7 +31,7 @@ namespace Predastore.Http.Server;
 /// </summary>
 internal sealed class RequestPipeline
 {
-    private const string InternalPrefix = "/_/";
+    private const string InternalPrefix = "/_/", ReadyPath = "/_/health/ready";
     private const string IdHeader = "x-amz-request-id";
     private const int RetryMsMin = 500;
     private const int RetryMsMax = 1500;
@@ -111,6 +111,8 @@ internal sealed class RequestPipeline
                 await InternalAsync(http, raw);
             else if (MinioPaths.Fit(name) && await _minio.IsMeantAsync(http.Request, target, name))
                 await MinioAsync(http, target);
+            else if (raw == "/" && !name.VirtualHost && MinioPaths.IsOptionsProbe(http.Request))
+                await InternalAsync(http, ReadyPath);
             else if (IdentityDoor.IsFor(http.Request, target, name))
             {
                 record.Operation = RequestRecord.Iam;
@@ -240,7 +242,7 @@ internal sealed class RequestPipeline
             case "/_/health/live":
                 http.Response.StatusCode = StatusCodes.Status200OK;
                 return;
-            case "/_/health/ready":
+            case ReadyPath:
                 http.Response.StatusCode = _options.Health.TellReady() ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
                 return;
             case "/_/health/primary":

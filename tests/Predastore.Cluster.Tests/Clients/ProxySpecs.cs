@@ -5,6 +5,7 @@ using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
+using Predastore.Cluster.Tests.Migration;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -27,11 +28,12 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
 
     [SkippableTheory]
     [InlineData("nginx", "-p \"$PWD\" -e stderr -c nginx.conf")]
+    [InlineData("haproxy", "-db -f haproxy.cfg")]
     [InlineData("caddy", "run")]
     [InlineData("traefik", "--configFile traefik.yml")]
     public async Task Clients_should_work_through_each_proxy_of_the_manual(string proxy, string arguments)
     {
-        if (proxy != "nginx")
+        if (proxy is "caddy" or "traefik")
             ChaosOptions.RequireTime();
         await _server.StartAsync(_server["data"]);
         (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", Probe, proxy], _server[""], Variables(proxy));
@@ -41,6 +43,8 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
         Write("ca.pem", ca.CertificatePem);
         Write("s3.crt", issued.CertificatePem);
         Write("s3.key", issued.KeyPem);
+        Write("s3.pem", $"{issued.CertificatePem}\n{issued.KeyPem}\n");
+        Write("haproxy.cfg", FromManual("haproxy"));
 
         // The additions only keep the proxies from the directories and ports of the machine, and from the internet.
         string paths = string.Concat("client_body proxy fastcgi uwsgi scgi".Split(' ').Select(kind => $"{kind}_temp_path tmp;"));
@@ -51,12 +55,46 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
         Write("traefik.yml", FromManual("yaml\n# traefik.yml") + "global: { checkNewVersion: false, sendAnonymousUsage: false }");
         Write("s3.yml", FromManual("yaml\n# /etc/traefik/s3.yml"));
 
-        await RunClientsAsync(proxy, arguments);
+        await WithProxyAsync(proxy, arguments, () => RunClientsAsync(proxy));
 
         Assert.DoesNotContain("refused a request", _server.Process.Tail);
     }
 
-    private async Task RunClientsAsync(string name, string arguments)
+    // The configuration that people have for MinIO, with plain HTTP, and the manual's line for refused uploads.
+    [SkippableFact]
+    public async Task HAProxy_should_keep_a_node_in_service_and_its_clients_in_step()
+    {
+        OtherStore.Program("haproxy");
+        await _server.StartAsync(_server["data"]);
+        string node = $"server node {_server.Host}:9000 check inter 100ms fall 1";
+        Write("haproxy.cfg", $$"""
+            global
+                stats socket {{_server["stats"]}}
+            defaults
+                mode http
+                timeout connect 5s
+                timeout client 1m
+                timeout server 1m
+            listen live
+                bind {{Address}}
+                option httpchk /minio/health/live
+                {{FromManual("haproxy").Split('\n').Single(line => line.Contains("Connection close"))}}
+                {{node}}
+            backend bare
+                option httpchk
+                {{node}}
+
+            """);
+        string[] words = [Path.Combine(AppContext.BaseDirectory, "Clients", "haproxy_round.py"), $"http://{Address}"];
+
+        await WithProxyAsync("haproxy", "-db -f haproxy.cfg", async () =>
+        {
+            (int code, string said) = await ClientSpecs.RunAsync("python3", words, _server[""], Variables("haproxy"));
+            Assert.True(code == 0, $"{said}\n{Logs("haproxy")}");
+        });
+    }
+
+    private async Task WithProxyAsync(string name, string arguments, Func<Task> use)
     {
         Write("proxy.log", "");
         string command = $"XDG_CONFIG_HOME=$PWD XDG_DATA_HOME=$PWD exec {name} {arguments} > proxy.log 2>&1";
@@ -67,30 +105,35 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
         })!;
         try
         {
-            await Poll.UntilAsync(IsReadyAsync, OneServer.Limit, Logs, TimeSpan.FromMilliseconds(200));
-            using AmazonS3Client s3 = _server.Client();
-            string tables = $"round-{name}-delta";
-            await s3.PutBucketAsync(tables);
-            foreach ((string client, string interpreter, string script) in Clients)
-            {
-                string[] words = [$"S3_VIA={name}", interpreter, Path.Combine(AppContext.BaseDirectory, "Clients", script)];
-                (int code, string said) = await ClientSpecs.RunAsync("env", words, _server[""], Variables($"{name}-{client}"));
-                Assert.True(code == 0, $"{client} through {name} ended with {code}:\n{said}\n{Logs()}");
-                output.WriteLine($"{client} works through {name}");
-            }
-
-            // The table was large enough for a multipart upload.
-            ListObjectsResponse files = await s3.ListObjectsAsync(tables);
-            Assert.Contains(files.S3Objects, file => file.ETag.Contains('-'));
+            await use();
         }
         finally
         {
             proxy.Kill(entireProcessTree: true);
             await proxy.WaitForExitAsync().WaitAsync(OneServer.Limit);
         }
-
-        string Logs() => $"{name}:\n{File.ReadAllText(_server["proxy.log"])}\n{_server.Process.Tail}";
     }
+
+    private async Task RunClientsAsync(string name)
+    {
+        await Poll.UntilAsync(IsReadyAsync, OneServer.Limit, () => Logs(name), TimeSpan.FromMilliseconds(200));
+        using AmazonS3Client s3 = _server.Client();
+        string tables = $"round-{name}-delta";
+        await s3.PutBucketAsync(tables);
+        foreach ((string client, string interpreter, string script) in Clients)
+        {
+            string[] words = [$"S3_VIA={name}", interpreter, Path.Combine(AppContext.BaseDirectory, "Clients", script)];
+            (int code, string said) = await ClientSpecs.RunAsync("env", words, _server[""], Variables($"{name}-{client}"));
+            Assert.True(code == 0, $"{client} through {name} ended with {code}:\n{said}\n{Logs(name)}");
+            output.WriteLine($"{client} works through {name}");
+        }
+
+        // The table was large enough for a multipart upload.
+        ListObjectsResponse files = await s3.ListObjectsAsync(tables);
+        Assert.Contains(files.S3Objects, file => file.ETag.Contains('-'));
+    }
+
+    private string Logs(string name) => $"{name}:\n{File.ReadAllText(_server["proxy.log"])}\n{_server.Process.Tail}";
 
     private async Task<bool> IsReadyAsync()
     {

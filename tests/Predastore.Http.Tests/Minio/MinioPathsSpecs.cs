@@ -27,6 +27,21 @@ public sealed class MinioPathsSpecs : DoorSpecs
         Assert.Equal("mine", (await (get with { Proof = Proof.Query }).SendAsync()).Body);
     }
 
+    [Theory]
+    [InlineData("/", 503)]
+    [InlineData("/minio/health/live", 200)]
+    [InlineData("/minio/health/cluster", 503)]
+    public async Task Options_without_an_origin_should_be_a_probe(string path, int statusIfUnready)
+    {
+        S3Call probe = _door.Call("OPTIONS", path) with { Key = null };
+        Assert.Equal(200, (await probe.SendAsync()).Status);
+        Assert.Equal(403, (await (probe with { Unsigned = [("Origin", "http://app.test")] }).SendAsync()).Status);
+        Assert.Equal(400, (await (_door.Call("OPTIONS", "/minio/other") with { Key = null }).SendAsync()).Status);
+
+        _door.NotReady = 1;
+        Assert.Equal(statusIfUnready, (await probe.SendAsync()).Status);
+    }
+
     [Fact]
     public async Task Admin_call_during_an_election_should_not_be_taken_for_a_request_to_a_missing_bucket()
     {

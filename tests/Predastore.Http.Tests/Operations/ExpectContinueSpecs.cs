@@ -22,13 +22,13 @@ public sealed class ExpectContinueSpecs : DoorSpecs
     }
 
     [Fact]
-    public async Task Empty_upload_should_close_its_connection()
+    public async Task Empty_upload_should_get_100_Continue_and_keep_its_connection()
     {
         string bucket = await _door.BucketAsync();
         await _door.AsMain().PutBucketAclAsync(new() { BucketName = bucket, ACL = S3CannedACL.PublicReadWrite });
         string answer = await SendAsync($"/{bucket}/k", length: 0);
-        Assert.StartsWith("HTTP/1.1 200", answer, StringComparison.Ordinal);
-        Assert.Contains("Connection: close", answer, StringComparison.OrdinalIgnoreCase);
+        Assert.StartsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200", answer, StringComparison.Ordinal);
+        Assert.DoesNotContain("Connection: close", answer, StringComparison.OrdinalIgnoreCase);
     }
 
     [Theory]
