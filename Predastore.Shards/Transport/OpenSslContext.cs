@@ -16,8 +16,8 @@ internal sealed unsafe class OpenSslContext() : SafeHandleZeroOrMinusOneIsInvali
     // AES-128 has ten rounds instead of fourteen, and is as strong as the key exchange.
     private const string Tls13Ciphers = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
 
-    // The ciphers that SslStream allows: ECDHE with AES and SHA-2, GCM first.
-    private const string Tls12Ciphers = "ECDHE+AESGCM:ECDHE+AES+SHA384:ECDHE+AES+SHA256";
+    // The ciphers that SslStream allows, which are ECDHE with AES and SHA-2, and ChaCha20 for clients that offer no AES.
+    private const string Tls12Ciphers = "ECDHE+AESGCM:ECDHE+CHACHA20:ECDHE+AES+SHA384:ECDHE+AES+SHA256";
 
     // openssl/ssl.h and openssl/evp.h
     private const ulong NoCompression = 1 << 17, ServerPreference = 1 << 22, NoRenegotiation = 1 << 30;

@@ -71,6 +71,8 @@ public sealed class HttpsSpecs : IAsyncLifetime
         Assert.Contains(engine == TlsEngine.OpenSsl ? "TLS_AES_128_GCM" : "TLS_AES_256_GCM", await OpenSslAsync("-ign_eof"));
         Assert.Matches("(?s)ECDHE-ECDSA-AES256-GCM.*200 OK", await OpenSslAsync("-ign_eof -tls1_2"));
         Assert.Contains("200 OK", await OpenSslAsync("-ign_eof -ciphersuites TLS_CHACHA20_POLY1305_SHA256"));
+        string chaCha = await OpenSslAsync("-ign_eof -tls1_2 -cipher ECDHE-ECDSA-CHACHA20-POLY1305");
+        Assert.Equal(engine == TlsEngine.OpenSsl, chaCha.Contains("200 OK", StringComparison.Ordinal));
         Assert.Contains("200 OK", await OpenSslAsync("-ign_eof -groups X448:P-256 -maxfraglen 512"));
 
         // The probe speaks HTTP/1.1 even after it has chosen h2.
