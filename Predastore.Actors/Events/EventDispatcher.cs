@@ -10,7 +10,8 @@ namespace Predastore.Actors.Events;
 /// Keeps one sender for each outbox while this node leads the metadata group, so that no target waits for another. The replica wakes it when an
 /// outbox changes.
 /// </summary>
-public sealed class EventDispatcher(ILeaderRows rows, SinkOpener open, TimeProvider time, ILogger log)
+public sealed class EventDispatcher(
+    ILeaderRows rows, SinkOpener open, TimeProvider time, ILogger log, RootKeyFinder? roots = null)
 {
     // A new leader notices after this time that events wait. The look reads only this node's replica.
     private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(2);
@@ -53,7 +54,9 @@ public sealed class EventDispatcher(ILeaderRows rows, SinkOpener open, TimeProvi
     private void Wake() => _news.Writer.TryWrite(true);
 
     private OutboxSender SenderOf(string target)
-        => _senders.TryGetValue(target, out OutboxSender? sender) ? sender : _senders[target] = new OutboxSender(target, rows, open, time, log);
+        => _senders.TryGetValue(target, out OutboxSender? sender)
+            ? sender
+            : _senders[target] = new OutboxSender(target, rows, open, roots, time, log);
 
     private async Task KeepOnlyAsync(OutboxState[] outboxes)
     {

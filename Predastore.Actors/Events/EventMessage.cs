@@ -7,6 +7,9 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Events;
 
+/// <summary>Gives the access key ID of the root user with this ARN; null for any other principal.</summary>
+public delegate string? RootKeyFinder(string arn);
+
 /// <summary>What a target gets.</summary>
 /// <param name="Id">The same whenever the same events are sent to the same target, and never else.</param>
 /// <param name="Key">BUCKET/KEY of the first event.</param>
@@ -16,8 +19,11 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
     // The default encoder would write the plus of an encoded key as an escape.
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <summary>The bucket and the name of the first event, by which a broker can route. Null for any other message.</summary>
+    public (string Bucket, string Name)? Route { get; init; }
+
     /// <summary>The message of events of objects, or of one test event.</summary>
-    public static EventMessage Of(ClusterRow cluster, string target, IReadOnlyList<EventRow> events)
+    public static EventMessage Of(ClusterRow cluster, string target, IReadOnlyList<EventRow> events, RootKeyFinder? roots = null)
     {
         string host = Convert.ToHexStringLower(cluster.ClusterId.Span);
         EventRow first = events[0];
@@ -39,7 +45,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
 
                 json.WriteStartArray("Records");
                 foreach (EventRow row in events)
-                    WriteRecord(json, row, cluster.Region, host);
+                    WriteRecord(json, row, cluster.Region, host, roots);
                 json.WriteEndArray();
             }
 
@@ -47,17 +53,21 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         }
 
         string last = events.Count > 1 ? $"-{events[^1].Sequencer}-{events.Count}" : "";
-        return new EventMessage($"{host}-{target}-{first.Sequencer}{last}", $"{first.Bucket}/{first.Key}", body.WrittenSpan.ToArray());
+        string id = $"{host}-{target}-{first.Sequencer}{last}";
+        return new EventMessage(id, $"{first.Bucket}/{first.Key}", body.WrittenSpan.ToArray())
+        {
+            Route = first.Name == EventNames.Test ? null : (first.Bucket, first.MinioForm ? NameOf(first) : "s3:" + first.Name),
+        };
     }
 
     /// <summary>One event as a client gets it that listens. As in MinIO, its key is not encoded.</summary>
-    public static void WriteLine(IBufferWriter<byte> output, EventRow row, string region)
+    public static void WriteLine(IBufferWriter<byte> output, EventRow row, string region, RootKeyFinder roots)
     {
         using (var json = new Utf8JsonWriter(output, Options))
         {
             json.WriteStartObject();
             json.WriteStartArray("Records");
-            WriteRecord(json, row, region, host: "", encodesKey: false);
+            WriteRecord(json, row, region, host: "", roots, encodesKey: false);
             json.WriteEndArray();
             json.WriteEndObject();
         }
@@ -75,7 +85,8 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteString("HostId", host);
     }
 
-    private static void WriteRecord(Utf8JsonWriter json, EventRow row, string region, string host, bool encodesKey = true)
+    private static void WriteRecord(
+        Utf8JsonWriter json, EventRow row, string region, string host, RootKeyFinder? roots, bool encodesKey = true)
     {
         json.WriteStartObject();
         json.WriteString("eventVersion", row.MinioForm ? "2.0" : "2.6");
@@ -85,7 +96,7 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteString("eventName", NameOf(row));
         if (row.MinioForm)
         {
-            WriteMinioCaller(json, row.Origin ?? new EventOrigin(), region);
+            WriteMinioCaller(json, row.Origin ?? new EventOrigin(), region, roots);
         }
         else
         {
@@ -145,11 +156,11 @@ public sealed record EventMessage(string Id, string Key, byte[] Body)
         json.WriteEndObject();
     }
 
-    // MinIO calls a user by his name.
-    private static void WriteMinioCaller(Utf8JsonWriter json, EventOrigin origin, string region)
+    // MinIO calls a user by name, and the root user by the access key.
+    private static void WriteMinioCaller(Utf8JsonWriter json, EventOrigin origin, string region, RootKeyFinder? roots)
     {
         string caller = origin.Principal.Contains(":user/", StringComparison.Ordinal)
-            ? origin.Principal.Split('/')[^1] : origin.Principal;
+            ? origin.Principal.Split('/')[^1] : roots?.Invoke(origin.Principal) ?? origin.Principal;
         WriteGroup(json, "userIdentity", ("principalId", caller));
         WriteGroup(json, "requestParameters", ("principalId", caller), ("region", region), ("sourceIPAddress", origin.Address));
         WriteGroup(json, "source", ("host", origin.Address), ("port", ""), ("userAgent", ""));

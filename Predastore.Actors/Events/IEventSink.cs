@@ -14,6 +14,9 @@ public interface IEventSink : IAsyncDisposable
     /// <summary>Returns when the target has confirmed the message. After any exception the target may have it or not.</summary>
     /// <exception cref="TargetBusyException">The one failure after which the connection stays.</exception>
     Task SendAsync(EventMessage message, CancellationToken cancel);
+
+    /// <summary>Throws if the target cannot be reached, and sends no message. By default, the open sink is the proof.</summary>
+    Task CheckAsync(CancellationToken cancel) => Task.CompletedTask;
 }
 
 /// <summary>The target takes nothing for now, and a new connection would only burden it.</summary>

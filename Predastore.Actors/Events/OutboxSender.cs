@@ -9,7 +9,8 @@ namespace Predastore.Actors.Events;
 /// Sends the events of one outbox, oldest first. An event stops waiting only after the target has confirmed it. It is sent only after the target
 /// has confirmed every earlier event of its key. A former leader that still sends keeps both rules, so it causes repeats and nothing worse.
 /// </summary>
-internal sealed partial class OutboxSender(string name, ILeaderRows rows, SinkOpener open, TimeProvider time, ILogger log) : IAsyncDisposable
+internal sealed partial class OutboxSender(
+    string name, ILeaderRows rows, SinkOpener open, RootKeyFinder? roots, TimeProvider time, ILogger log) : IAsyncDisposable
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
@@ -114,7 +115,8 @@ internal sealed partial class OutboxSender(string name, ILeaderRows rows, SinkOp
         {
             int batch = (int)Math.Max(1, target.Batch);
             EventRow[][] parcels = [.. TakeIndependent(waiting, _link.MessagesMax * batch).Chunk(batch)];
-            string?[] errors = await _link.SendAsync(target, [.. parcels.Select(parcel => EventMessage.Of(page.Cluster, name, parcel))], cancel).ConfigureAwait(false);
+            EventMessage[] messages = [.. parcels.Select(parcel => EventMessage.Of(page.Cluster, name, parcel, roots))];
+            string?[] errors = await _link.SendAsync(target, messages, cancel).ConfigureAwait(false);
             foreach ((EventRow[] parcel, string? error) in parcels.Zip(errors))
             {
                 // A test event is tried once. A receiver that does not know its form must still get the real ones.

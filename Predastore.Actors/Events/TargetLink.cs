@@ -21,14 +21,9 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
     /// <returns>For each message null if the target has confirmed it, or else why not.</returns>
     public async Task<string?[]> SendAsync(TargetRow target, IReadOnlyList<EventMessage> messages, CancellationToken cancel)
     {
-        Task<IEventSink>? opening = null;
-        if (_sink is null && await TryAsync(limit => opening = open(target, limit), Timeout, cancel).ConfigureAwait(false) is { } refusal)
-        {
-            _ = opening?.ContinueWith(late => CloseAsync(late.Result), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        if (await ConnectAsync(target, cancel).ConfigureAwait(false) is { } refusal)
             return [.. messages.Select(_ => refusal)];
-        }
-
-        IEventSink sink = _sink ??= await opening!.ConfigureAwait(false);
+        IEventSink sink = _sink!;
         int busy = 0;
         string?[] errors = await Task.WhenAll(
             messages.Select(message => TryAsync(limit => SendOneAsync(message, limit), Timeout, cancel))).ConfigureAwait(false);
@@ -50,6 +45,11 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
         }
     }
 
+    /// <summary>Connects without sending a message. Returns null, or why the target cannot be reached.</summary>
+    public async Task<string?> CheckAsync(TargetRow target, CancellationToken cancel)
+        => await ConnectAsync(target, cancel).ConfigureAwait(false)
+            ?? await TryAsync(_sink!.CheckAsync, Timeout, cancel).ConfigureAwait(false);
+
     /// <summary>Closes the connection. The next message opens a new one.</summary>
     public async ValueTask DisconnectAsync()
     {
@@ -59,6 +59,22 @@ public sealed class TargetLink(SinkOpener open, TimeProvider time) : IAsyncDispo
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => DisconnectAsync();
+
+    private async Task<string?> ConnectAsync(TargetRow target, CancellationToken cancel)
+    {
+        Task<IEventSink>? opening = null;
+        if (_sink is null
+            && await TryAsync(limit => opening = open(target, limit), Timeout, cancel).ConfigureAwait(false) is { } refusal)
+        {
+            _ = opening?.ContinueWith(
+                late => CloseAsync(late.Result), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,
+                TaskScheduler.Default);
+            return refusal;
+        }
+
+        _sink ??= await opening!.ConfigureAwait(false);
+        return null;
+    }
 
     private Task<string?> CloseAsync(IEventSink sink) => TryAsync(_ => sink.DisposeAsync().AsTask(), CloseTimeout, CancellationToken.None);
 

@@ -70,6 +70,8 @@ public static class CommandLevel
         Op.MergeListing => command.MergeListing.Mode == MergeMode.MergeVerify ? Feature.VerifiedMoves : Feature.Moves,
         Op.VerifyMove => Feature.VerifiedMoves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
+        Op.ReportReads => Feature.ReadEvents,
+        Op.PutTarget when HasOptions(command.PutTarget) => Feature.TargetOptions,
         Op.PutTarget when command.PutTarget.MinioSettings.Count > 0 => Feature.MinioOriginals,
         Op.PutTarget or Op.RemoveTarget or Op.SettleEvents or Op.MoveOutbox => Feature.Events,
         Op.ChangeAlertTarget => Feature.Alerts,
@@ -104,6 +106,11 @@ public static class CommandLevel
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
     };
 
+    // Older nodes can neither parse the query of an AMQP address, nor find a target by a name with its kind.
+    private static bool HasOptions(TargetRow target)
+        => target is not { CoreNats: false, Declare: null, DropUnrouted: false, AuthScheme: "" }
+            || target.Address.Contains('?') || target.Name.Contains('.');
+
     private static uint Of(CreateBucket create, IReadOnlyDictionary<string, uint>? settings) => Highest(
     [
         From(Feature.CreateWithSettings, create.Tags.Count > 0),
@@ -118,6 +125,7 @@ public static class CommandLevel
         From(Feature.Links, update.Links is not null),
         From(Feature.Compression, update.HasCompression),
         From(Feature.MinioEvents, update.Notifications?.Rules.Any(rule => rule.MinioForm) == true),
+        From(Feature.ReadEvents, update.Notifications?.Rules.Any(EventNames.CoversReads) == true),
         OfDocuments(update.PutDocuments.Keys, settings),
     ]);
 

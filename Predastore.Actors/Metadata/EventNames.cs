@@ -17,7 +17,7 @@ public static class EventNames
     public const string Transition = "LifecycleTransition";
     public const string ReplicationFailed = "Replication:OperationFailedReplication";
 
-    /// <summary>Reads. Only listeners get them.</summary>
+    /// <summary>Reads. Only listeners and rules in MinIO's form get them.</summary>
     public const string Get = "ObjectAccessed:Get", Head = "ObjectAccessed:Head";
 
     /// <summary>MinIO's events for Object Lock. Only listeners get them.</summary>
@@ -49,6 +49,9 @@ public static class EventNames
 
     /// <summary>True if a rule asks for events of this name.</summary>
     public static bool Covers(NotificationRule rule, string name) => rule.Events.Any(pattern => Covers(pattern, name));
+
+    /// <summary>True if a rule asks for any reads.</summary>
+    public static bool CoversReads(NotificationRule rule) => Covers(rule, Get) || Covers(rule, Head);
 
     /// <summary>True if a rule asks for this event of this key.</summary>
     public static bool Fits(NotificationRule rule, string name, string key)

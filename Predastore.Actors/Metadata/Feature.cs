@@ -338,6 +338,12 @@ public static class Feature
     /// <summary>The session key of a pair of sites ends with the pair, and with a master key of either site.</summary>
     public const uint PairSessionsEnd = 6;
 
+    /// <summary>Notification rules with an ARN of MinIO can ask for reads.</summary>
+    public const uint ReadEvents = 6;
+
+    /// <summary>Event targets with core NATS, a declared exchange, AMQP options or an authorization scheme.</summary>
+    public const uint TargetOptions = 6;
+
     /// <summary>The result of <see cref="ExpandGarbage"/> says whether the upload has more parts.</summary>
     public const uint RemainingParts = 6;
 

@@ -37,7 +37,7 @@ public sealed class NodeListeners
     {
         var question = new ListenQuestion { Id = (ulong)Random.Shared.NextInt64(), BucketId = bucketId, Rule = rule };
         uint teller = _replicas.OrderBy(node => node != _peers.Self).ThenBy(node => !_peers.Topology.IsUsable(node)).First();
-        bool wantsReads = EventNames.Covers(rule, EventNames.Get) || EventNames.Covers(rule, EventNames.Head);
+        bool wantsReads = EventNames.CoversReads(rule);
         if (isAnonymous)
             AdmitAnonymous();
         try

@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Migration.Volume;
+using Predastore.Http.Minio.Mc;
 
 namespace Predastore.Host.Plans;
 
@@ -44,6 +45,9 @@ internal sealed record LocalNode(uint Node, string Folder, InputFacts Facts, Cli
 
     /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
     public LdapEnvironment? Ldap { get; init; }
+
+    /// <summary>Those of <c>MINIO_NOTIFY_*</c>.</summary>
+    public IReadOnlyList<TargetVariables> EventTargets { get; init; } = [];
 }
 
 /// <summary>The ways in which the inputs differ on purpose. Code outside of an input asks these, and not for the input.</summary>

@@ -47,7 +47,12 @@ internal static class BuiltInStart
             if (at > 0)
                 return new NodePlan(plan.Cluster, self, values);
             ClientPorts ports = settings.PortsOf(values, plan.Cluster.HostOf(plan.Node));
-            self = self with { Ports = ports with { Https = ports.Https ?? self.Ports.Https }, Ldap = settings.Ldap };
+            self = self with
+            {
+                Ports = ports with { Https = ports.Https ?? self.Ports.Https },
+                Ldap = settings.Ldap,
+                EventTargets = settings.EventTargets,
+            };
             return new NodePlan(plan.Cluster, self, HostSettings.WithoutGrace(values));
         }
     }

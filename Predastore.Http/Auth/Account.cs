@@ -54,6 +54,10 @@ public sealed class FixedAccounts
     /// <summary>The key of that id; null if there is none.</summary>
     public AccessKey? FindKey(string accessKeyId) => _keys.GetValueOrDefault(accessKeyId);
 
+    /// <summary>The ID of the first key that signs as this principal; null if there is none.</summary>
+    public string? FindKeyIdOf(string arn)
+        => _keys.Values.Where(key => key.Principal.Arn == arn).Select(key => key.Id).Min(StringComparer.Ordinal);
+
     /// <summary>The account of that id; null if there is none.</summary>
     public Account? FindAccount(string accountId) => _accounts.GetValueOrDefault(accountId);
 

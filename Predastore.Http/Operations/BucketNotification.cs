@@ -13,8 +13,12 @@ internal static class BucketNotification
     {
         BucketRow bucket = await request.BucketAsync();
         byte[] document = await request.ReadDocumentAsync(S3Request.DocumentBytesMax);
-        Notifications wanted = document.Length > 0
-            ? NotificationDocument.Read(document, WantsMinioForm) : throw new S3Exception(S3Error.MissingRequestBody);
+        if (document.Length == 0)
+            throw new S3Exception(S3Error.MissingRequestBody);
+        List<TargetRow> targets = await request.Gate.ListTargetsAsync(request.Cancel);
+        Notifications wanted = NotificationDocument.Read(document, WantsMinioForm, targets);
+        if (request.Store.FeatureLevel < Feature.ReadEvents && wanted.Rules.Any(EventNames.CoversReads))
+            throw Upgrading.Refusal("do not support events for reads");
         if (request.Store.FeatureLevel < Feature.Links
             && wanted.Rules.Any(rule => EventNames.Covers(rule, EventNames.ReplicationFailed)))
             throw Upgrading.Refusal("do not support replication events");

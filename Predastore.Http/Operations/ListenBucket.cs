@@ -50,9 +50,14 @@ internal static class ListenBucket
         }
     }
 
-    /// <summary>Tells those who listen that an object was read.</summary>
+    /// <summary>Tells listeners and event targets that an object was read.</summary>
     public static void TellRead(S3Request request, BucketRow bucket, VersionRow version)
-        => Tell(request, bucket, version, request.Route.Operation == S3Operation.HeadObject ? EventNames.Head : EventNames.Get);
+    {
+        string name = request.Route.Operation == S3Operation.HeadObject ? EventNames.Head : EventNames.Get;
+        Tell(request, bucket, version, name);
+        if (bucket.Notifications is not null)
+            request.Gate.Reads.Add(request, bucket, version, name);
+    }
 
     /// <summary>Sends listeners an event that the state machine does not report.</summary>
     public static void Tell(S3Request request, BucketRow bucket, VersionRow version, string name)
@@ -93,8 +98,9 @@ internal static class ListenBucket
                 continue;
             if (sentAt is null)
                 (request.Response.ContentType, request.Response.Headers["X-Accel-Buffering"]) = ("text/event-stream", "no");
+            RootKeyFinder roots = request.Gate.Identities.File.FindKeyIdOf;
             foreach (EventRow told in shown)
-                EventMessage.WriteLine(request.Response.BodyWriter, told, request.Gate.Region);
+                EventMessage.WriteLine(request.Response.BodyWriter, told, request.Gate.Region, roots);
             if (shown.Length == 0)
                 request.Response.BodyWriter.Write(request.Target.Has("ping") ? "{\"Records\":null}\n"u8 : " "u8);
             await request.Response.BodyWriter.FlushAsync(cancel);

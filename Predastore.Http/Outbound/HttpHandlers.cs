@@ -5,7 +5,7 @@ using Predastore.Shards.Transport;
 namespace Predastore.Http.Outbound;
 
 /// <summary>
-/// Makes the handler of every HTTP client of the product. None follows redirects: a redirect would carry a signed request or a
+/// Makes the handler of every HTTP client of the product. None follows redirects by itself: one would carry a signed request or a
 /// token to another address, or turn a POST into a GET whose success confirms nothing.
 /// </summary>
 public static class HttpHandlers

@@ -28,13 +28,14 @@ public static class AdminRoutes
         new("ManageDisks", Tier.Operator),
         new("ManageNodes", Tier.Operator),
         new("ServerUpdate", Tier.Operator),
+        new("ServiceRestart", Tier.Operator, Mc: "POST service"),
         new("ManageBackups", Tier.Operator),
 
         // The metadata has all identities, and the names, tags and user metadata of all objects.
         new("ExportBackup"),
         new("RestoreBackup"),
         new("Recover"),
-        new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv"),
+        new("ConfigUpdate", Mc: "GET get-config-kv, PUT set-config-kv, DELETE del-config-kv, PUT config"),
         new("ManageCompression"),
         new("ManageMasterKeys"),
         new("KMSCreateKey", Identity: "CreateEncryptionKey", Mc: "POST kms/key/create"),

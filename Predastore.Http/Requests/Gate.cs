@@ -31,6 +31,7 @@ public sealed class Gate
         Denials = new DenialLog(denials, Time);
         PublicAcls = new PublicAclLog(Rules, denials, Time);
         QuickWrites = new QuickWrites(Time);
+        Reads = new ReadEvents(this);
         DefaultCors = options.CorsOrigins.Count == 0 ? [] : [CorsRule.Everything with { Origins = options.CorsOrigins }];
         Keyring = keyring(this);
     }
@@ -93,6 +94,8 @@ public sealed class Gate
     internal PublicAclLog PublicAcls { get; }
 
     internal QuickWrites QuickWrites { get; }
+
+    internal ReadEvents Reads { get; }
 
     /// <summary>Keys for SSE-KMS.</summary>
     internal IKeyring Keyring { get; }

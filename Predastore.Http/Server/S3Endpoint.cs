@@ -121,7 +121,8 @@ public sealed class S3Endpoint : IAsyncDisposable
             : pipeline.HandleAsync(http)));
         app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
         await app.StartAsync(cancel);
-        Task running = jobs.RunAsync(watch is null ? [keys.Job] : [keys.Job, watch.Job], app.Lifetime.ApplicationStopping);
+        Job[] own = [keys.Job, gate.Reads.Job];
+        Task running = jobs.RunAsync(watch is null ? own : [.. own, watch.Job], app.Lifetime.ApplicationStopping);
         return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys)
         {
             Gate = gate, Inner = new InnerDoor(gate, options.Health, pipeline.HandleAsync), Vault = watch, Jobs = running, Ending = ending,
@@ -147,6 +148,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         Task writing = _logs.DeliverAllAsync(limit);
         int left = await _closing.EndAllAsync(limit);
         await writing;
+        await Gate.Reads.DrainAsync(limit);
         await _logs.DeliverAllAsync(limit);
         return left;
     }

@@ -35,15 +35,19 @@ internal static class NotificationDocument
     /// <summary>The rules of a document. Whether their targets exist is for the metadata to say.</summary>
     /// <param name="document">The XML.</param>
     /// <param name="wantsMinioForm">Says for an ARN of MinIO whether its rules get MinIO's form. Without it none does.</param>
+    /// <param name="targets">The targets that exist, for those that share a name.</param>
     /// <exception cref="S3Exception">MalformedXML, InvalidArgument, or NotImplemented for EventBridge.</exception>
-    public static Notifications Read(ReadOnlyMemory<byte> document, Func<string, bool>? wantsMinioForm = null)
+    public static Notifications Read(
+        ReadOnlyMemory<byte> document, Func<string, bool>? wantsMinioForm = null, IReadOnlyCollection<TargetRow>? targets = null)
     {
         XmlNode root = XmlNode.Parse(document, Shape);
         if (root.Children.Count > RulesMax)
             throw S3Error.InvalidArgument.Because($"A bucket has at most {RulesMax} notification configurations.");
         var read = new Notifications();
-        foreach (NotificationRule rule in root.Children.Select(node => ReadRule(node, wantsMinioForm)))
+        foreach (NotificationRule rule in root.Children.Select(node => ReadRule(node, wantsMinioForm, targets ?? [])))
         {
+            if (read.Rules.Contains(rule))
+                throw new S3Exception(MinioClients.RepeatedRule);
             if (read.Rules.FirstOrDefault(other => Overlap(other, rule)) is { } twin)
             {
                 throw S3Error.InvalidArgument.Because(
@@ -83,7 +87,8 @@ internal static class NotificationDocument
         xml.Close();
     }
 
-    private static NotificationRule ReadRule(XmlNode node, Func<string, bool>? wantsMinioForm)
+    private static NotificationRule ReadRule(
+        XmlNode node, Func<string, bool>? wantsMinioForm, IReadOnlyCollection<TargetRow> targets)
     {
         string element = node.Name switch
         {
@@ -98,7 +103,9 @@ internal static class NotificationDocument
         {
             Element = element,
             Arn = arn,
-            Target = TargetNames.OfArn(arn) ?? throw S3Error.InvalidArgument.Because($"{element} is not the ARN of a target. Write {TargetNames.Arn("REGION", "NAME")}."),
+            Target = TargetNames.OfArn(arn, targets)
+                ?? throw S3Error.InvalidArgument.Because(
+                    $"{element} is not the ARN of a target. Write {TargetNames.Arn("REGION", "NAME")}."),
             Events = { node.All("Event").Select(name => ReadEvent(name, minioForm)).Distinct() },
         };
         if (rule.Events.Count == 0)
@@ -115,10 +122,10 @@ internal static class NotificationDocument
     private static string ReadEvent(XmlNode node, bool minioForm)
     {
         string text = node.Text.Trim(), pattern = text.StartsWith(EventPrefix, StringComparison.Ordinal) ? text[EventPrefix.Length..] : "";
-        if (pattern.StartsWith("ObjectAccessed:", StringComparison.Ordinal))
+        if (EventNames.Covers(pattern, EventNames.Get) || EventNames.Covers(pattern, EventNames.Head))
         {
-            throw S3Error.InvalidArgument.Because(
-                $"The event {text} is not supported, because reads do not produce notifications. Leave it out: "
+            return minioForm ? pattern : throw S3Error.InvalidArgument.Because(
+                $"The event {text} needs a rule in MinIO's form, with the ARN arn:minio:sqs::NAME:KIND. Or leave it out: "
                 + "for 'mc event add', use --event put,delete.");
         }
 
@@ -148,7 +155,9 @@ internal static class NotificationDocument
         }
     }
 
+    // MinIO allows that. The target gets such an event once, in the form of the first rule.
     private static bool Overlap(NotificationRule one, NotificationRule other) => one.Target == other.Target
+        && !(one.MinioForm && other.MinioForm)
         && (one.Prefix.StartsWith(other.Prefix, StringComparison.Ordinal) || other.Prefix.StartsWith(one.Prefix, StringComparison.Ordinal))
         && (one.Suffix.EndsWith(other.Suffix, StringComparison.Ordinal) || other.Suffix.EndsWith(one.Suffix, StringComparison.Ordinal))
         && EventNames.All.Any(name => EventNames.Covers(one, name) && EventNames.Covers(other, name));

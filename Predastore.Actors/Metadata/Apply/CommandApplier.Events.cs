@@ -32,10 +32,7 @@ internal sealed partial class CommandApplier
         if (_rows.Listeners is { Any: true } listeners)
             listeners.Tell(bucket, row, NewEvent(bucket, name, position ?? new Position { Index = _index, Place = _place }, origin));
         if (bucket.Notifications is null) return;
-
-        // Two rules for one target can ask for an event by its name in S3 and by that in MinIO.
-        IEnumerable<NotificationRule> fitting = bucket.Notifications.Rules.Where(rule => EventNames.Fits(rule, name, row.Key));
-        foreach (NotificationRule rule in fitting.DistinctBy(rule => rule.Target))
+        foreach (NotificationRule rule in RulesFor(bucket, name, row.Key))
         {
             if (TargetFor(bucket, rule.Target) is not { } target) continue;
             EventRow told = NewEvent(bucket, name, position ??= NextPosition(), origin);
@@ -45,6 +42,31 @@ internal sealed partial class CommandApplier
             Outboxes.Enqueue(target, told);
         }
     }
+
+    // The rules count as they are now. A bucket that was deleted since the read has none.
+    private CommandResult Report(ReportReads report)
+    {
+        foreach (ObjectRead read in report.Reads)
+        {
+            if (_rows.Bucket(read.BucketId) is not { Notifications: not null } bucket) continue;
+            (string name, Position position) = (read.IsHead ? EventNames.Head : EventNames.Get, NextPosition());
+            foreach (NotificationRule rule in RulesFor(bucket, name, read.Key))
+            {
+                if (TargetFor(bucket, rule.Target) is not { } target) continue;
+                EventRow told = NewEvent(bucket, name, position, read.Origin);
+                (told.Rule, told.MinioForm, told.Key, told.VersionId) = (rule.Id, true, read.Key, read.VersionId);
+                (told.Size, told.Etag) = (read.Size, read.Etag);
+                told.Headers.AddRange(read.Headers);
+                Outboxes.EnqueueRead(target, told);
+            }
+        }
+
+        return Ok();
+    }
+
+    // A target gets an event once, even if several of its rules ask for it.
+    private static IEnumerable<NotificationRule> RulesFor(BucketRow bucket, string name, string key)
+        => bucket.Notifications.Rules.Where(rule => EventNames.Fits(rule, name, key)).DistinctBy(rule => rule.Target);
 
     private CommandResult? CheckTargets(BucketRow bucket, Notifications? wanted) => wanted?.Rules.FirstOrDefault(rule => TargetFor(bucket, rule.Target) is null) is { } wrong
         ? Refuse(ResultCode.ResultInvalidArgument,

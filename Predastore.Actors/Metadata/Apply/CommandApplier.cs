@@ -170,6 +170,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.SettleEvents => Outboxes.Settle(_command.SettleEvents),
             Command.OpOneofCase.MoveOutbox => Outboxes.Move(_command.MoveOutbox),
             Command.OpOneofCase.ChangeAlertTarget => AlertTargetCommands.Apply(_context, _command.ChangeAlertTarget),
+            Command.OpOneofCase.ReportReads => Report(_command.ReportReads),
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
             Command.OpOneofCase.ChangeCompression => CompressionCommands.Apply(_context, _command.ChangeCompression),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),

@@ -97,6 +97,20 @@ internal readonly struct OutboxCommands(ApplyContext context)
         Sweep(outbox, isRemoved: false, displaced);
     }
 
+    /// <summary>Anyone who may read can cause such events, so they must not displace those of changes.</summary>
+    public void EnqueueRead(TargetRow target, EventRow row)
+    {
+        OutboxRow outbox = _rows.Outbox(target.Name)!;
+        if (outbox.WaitingBytes < target.BytesMax / 2)
+        {
+            Enqueue(target, row);
+            return;
+        }
+
+        outbox.Dropped++;
+        _rows.PutOutbox(outbox);
+    }
+
     private void DropBelow(OutboxRow outbox, ulong number)
     {
         outbox.Dropped += number - outbox.Waiting;

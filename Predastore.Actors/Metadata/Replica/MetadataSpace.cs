@@ -56,7 +56,7 @@ public sealed class MetadataSpace(IDisk disk, string folder, TimeProvider time)
     /// <summary>True for commands that only add: uploads, tags, grants and buckets. Deleting, healing and membership are never refused.</summary>
     public static bool Grows(Command command) => command.OpCase is Command.OpOneofCase.PutVersion or Command.OpOneofCase.PutPart
         or Command.OpOneofCase.CreateUpload or Command.OpOneofCase.CompleteUpload or Command.OpOneofCase.CreateBucket
-        or Command.OpOneofCase.RenameKey
+        or Command.OpOneofCase.RenameKey or Command.OpOneofCase.ReportReads
         || command.UpdateVersion is { Tags.Count: > 0 } or { Acl: not ("" or "private") } or { Grants.Items.Count: > 1 }
         || command.ChangeRewind is { Restore: not null } or { HasAdvance: true }
         || command.MergeOffer?.Items.Any(item => item.Version is not null) == true;

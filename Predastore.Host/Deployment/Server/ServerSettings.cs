@@ -3,6 +3,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Ldap;
+using Predastore.Http.Minio.Mc;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -32,6 +33,8 @@ internal sealed record ServerSettings(
 
     /// <summary>Master keys that are kept apart from the data.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }
+
+    public required IReadOnlyList<TargetVariables> EventTargets { get; init; }
 
     /// <summary>What has no effect, and what is unsafe.</summary>
     public required IReadOnlyList<string> Warnings { get; init; }
@@ -96,6 +99,7 @@ internal sealed record ServerSettings(
                 && !File.Exists(KeyOfImage)
                 ? []
                 : Array.ConvertAll(values.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath),
+            EventTargets = variables.EventTargets(warnings),
             Warnings = [],
         };
         settings.RequireOwnPorts(metrics: null);

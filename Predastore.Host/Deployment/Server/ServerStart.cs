@@ -101,7 +101,7 @@ internal sealed class ServerStart(
             values = values.With(NodeSetting.NewDisks, settings.Values.Of(NodeSetting.NewDisks), named.Source);
         DirectorySetup setup = storage.SetupOf(member, deferred);
         LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root);
-        self = self with { MinioImport = import, Ldap = settings.Ldap };
+        self = self with { MinioImport = import, Ldap = settings.Ldap, EventTargets = settings.EventTargets };
         var plan = new NodePlan(map, self, WithFindings(values, member, storage, self));
         var run = new MemberRun(plan, location, root, keys.Root is not null, shared, rejected, attempt.Restart)
         {

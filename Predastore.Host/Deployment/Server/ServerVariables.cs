@@ -1,5 +1,6 @@
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Http.Minio.Mc;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -13,7 +14,8 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     // What to do instead, by the beginning of the name.
     private static readonly (string Prefix, string Advice)[] Advices =
     [
-        ("MINIO_NOTIFY_", "add event targets with 's3d admin events set'"),
+        (NotifyVariables.Prefix, "a webhook, NATS, Kafka or AMQP target needs MINIO_NOTIFY_KIND_ENABLE_ID=on, "
+            + "and the same ID on its other variables"),
         ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
         (LdapVariables.Prefix, "'s3d admin ldap show' shows the LDAP configuration in force"),
         ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
@@ -43,6 +45,14 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
     {
         _asked.UnionWith(wanted);
         return Given.Find(environment, wanted);
+    }
+
+    /// <summary>The event targets. A refused one only gives a warning, because earlier releases started with it.</summary>
+    public List<TargetVariables> EventTargets(List<string> warnings)
+    {
+        List<TargetVariables> targets = NotifyVariables.Read(names, name => Find(name)?.Text);
+        warnings.AddRange(targets.Select(target => target.Refusal).OfType<string>());
+        return targets;
     }
 
     /// <summary>Lines about the variables of MinIO that nobody has asked for.</summary>

@@ -12,7 +12,10 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Predastore.Host.Features.Events;
 
-/// <summary>Publishes persistent messages by AMQP 0.9.1. The broker confirms each one. A message that reaches no queue counts as failed.</summary>
+/// <summary>
+/// Publishes persistent messages by AMQP 0.9.1. The broker confirms each one. A message that reaches no queue counts as failed,
+/// unless the target drops those.
+/// </summary>
 /// <remarks>
 /// During an alarm the broker stops reading, and takes what was published when the alarm ends. So the sink keeps its
 /// connection, publishes nothing meanwhile, and answers the next attempt for a message with the fate of the first.
@@ -36,6 +39,7 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
             factory.VirtualHost = Uri.UnescapeDataString(path[1..]);
         if (target.Row.User.Length > 0)
             (factory.UserName, factory.Password) = (target.Row.User, target.Secrets.Secret);
+        SetOptions(factory, target.Address.AmqpOptions);
 
         // The library tries the servers in turn, so the last socket is that of the connection.
         Socket? socket = null;
@@ -49,6 +53,15 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
             target.Address.Servers.Select(server => new AmqpTcpEndpoint(server.IdnHost, server.Port, TlsOf(target, server))), TargetAccess.ClientName, cancel);
         try
         {
+            if (target.Row is { Declare: { } declare, Exchange: var name })
+            {
+                // The exchange may exist with other attributes, or the user may only publish to it. Both do no harm.
+                await AskAsync(
+                    connection, own => own.ExchangeDeclareAsync(
+                        name, declare.Type, declare.Durable, declare.AutoDelete, cancellationToken: cancel),
+                    cancel);
+            }
+
             var confirmed = new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true);
             var sink = new AmqpSink(connection, await connection.CreateChannelAsync(confirmed, cancel), socket!, target.Row);
             connection.ConnectionBlockedAsync += (_, alarm) => Task.FromResult(sink._blocked.TrySetResult(alarm.Reason));
@@ -80,6 +93,18 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
         await published;
     }
 
+    public async Task CheckAsync(CancellationToken cancel)
+    {
+        string name = target.Exchange;
+        if (name.Length > 0
+            && await AskAsync(connection, own => own.ExchangeDeclarePassiveAsync(name, cancel), cancel) == Constants.NotFound)
+        {
+            throw new IOException($"the broker has no exchange {name}; " + (target.Declare is null
+                ? "create it, or give its exchange_type"
+                : "it refuses to create one of this type for this user"));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync();
@@ -92,6 +117,32 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
         _closing.Dispose();
     }
 
+    private static void SetOptions(ConnectionFactory factory, IReadOnlyDictionary<string, ushort> options)
+    {
+        if (options.TryGetValue("heartbeat", out ushort seconds))
+            factory.RequestedHeartbeat = TimeSpan.FromSeconds(seconds);
+        if (options.TryGetValue("connection_timeout", out ushort ms) && ms > 0)
+            factory.RequestedConnectionTimeout = TimeSpan.FromMilliseconds(ms);
+        if (options.TryGetValue("channel_max", out ushort channels))
+            factory.RequestedChannelMax = channels;
+    }
+
+    // A refusal closes the channel, so the request gets its own. Returns the broker's reply code.
+    private static async Task<ushort> AskAsync(IConnection connection, Func<IChannel, Task> ask, CancellationToken cancel)
+    {
+        await using IChannel own = await connection.CreateChannelAsync(cancellationToken: cancel);
+        try
+        {
+            await ask(own);
+            return Constants.ReplySuccess;
+        }
+        catch (OperationInterruptedException error) when (error.ShutdownReason?.ReplyCode
+            is Constants.NotFound or Constants.AccessRefused or Constants.PreconditionFailed)
+        {
+            return error.ShutdownReason.ReplyCode;
+        }
+    }
+
     private Task UnblockAsync()
     {
         if (_blocked.Task.IsCompleted)
@@ -102,13 +153,17 @@ internal sealed class AmqpSink(IConnection connection, IChannel channel, Socket 
     private async Task PublishAsync(EventMessage message, CancellationToken cancel)
     {
         var properties = new BasicProperties { Persistent = true, MessageId = message.Id, ContentType = MediaTypeNames.Application.Json };
+        if (message.Route is (string bucket, string name))
+            properties.Headers = new Dictionary<string, object?> { ["minio-bucket"] = bucket, ["minio-event"] = name };
         try
         {
-            await channel.BasicPublishAsync(target.Exchange, target.Topic, mandatory: true, properties, message.Body, cancel);
+            await channel.BasicPublishAsync(
+                target.Exchange, target.Topic, mandatory: !target.DropUnrouted, properties, message.Body, cancel);
         }
         catch (PublishException error) when (error.IsReturn)
         {
-            throw new IOException($"the broker has no queue for the routing key {target.Topic}; declare the queue, or bind one to the exchange");
+            string wanted = target.Topic.Length > 0 ? $"the routing key {target.Topic}" : $"the exchange {target.Exchange}";
+            throw new IOException($"the broker has no queue for {wanted}; declare the queue, or bind one to the exchange");
         }
         catch (OperationInterruptedException error) when (error.ShutdownReason is { } reason)
         {

@@ -4,6 +4,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Problems;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
+using Predastore.Http.Minio.Mc;
 using Predastore.Http.Requests;
 using Predastore.Http.Server;
 
@@ -12,6 +13,11 @@ namespace Predastore.Host.Features.Events;
 /// <summary>Sends the events of buckets to their targets.</summary>
 internal sealed class EventFeature(NodeContext context) : NodeFeature
 {
+    private volatile NotifyVariableJob? _start;
+
+    public override string? WaitsFor
+        => context.Plan.Self.EventTargets.Count == 0 || _start is { IsPending: false } ? null : "it is storing its event targets";
+
     public static EventAdmin AdminOf(Gate gate) => new(gate, TargetAccess.Opener(gate.Masters));
 
     public override IEnumerable<Problem> Problems()
@@ -19,10 +25,20 @@ internal sealed class EventFeature(NodeContext context) : NodeFeature
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => AdminOf(gate).Actions();
 
-    public override IEnumerable<Job> Jobs(S3Endpoint gateway) => context.Node.LeaderRows is not { } rows ? [] :
-    [
-        new EventDispatcher(
-            rows, TargetAccess.Opener(gateway.Gate.Masters), TimeProvider.System,
-            context.Loggers.CreateLogger<EventDispatcher>()).Job,
-    ];
+    public override IEnumerable<Job> Jobs(S3Endpoint gateway)
+    {
+        Gate gate = gateway.Gate;
+        if (context.Node.LeaderRows is { } rows)
+        {
+            yield return new EventDispatcher(
+                rows, TargetAccess.Opener(gate.Masters), TimeProvider.System, context.Loggers.CreateLogger<EventDispatcher>(),
+                gate.Identities.File.FindKeyIdOf).Job;
+        }
+
+        if (context.Plan.Self.EventTargets is { Count: > 0 } targets)
+        {
+            _start = new NotifyVariableJob(gate, new AdminActions(Actions(gate)), targets, () => context.HasJoined);
+            yield return _start.Job;
+        }
+    }
 }

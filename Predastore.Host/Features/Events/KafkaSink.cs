@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Confluent.Kafka;
 using Predastore.Actors.Events;
 
@@ -11,6 +12,7 @@ internal sealed class KafkaSink : IEventSink
 
     // For brokers that give the user no producer id: before Kafka 2.8 that needs a right of its own.
     private readonly Lazy<IProducer<string, byte[]>> _plain;
+    private readonly ProducerConfig _config;
     private readonly string _topic;
 
     // A message only times out. The library tells the cause on the side.
@@ -44,7 +46,7 @@ internal sealed class KafkaSink : IEventSink
 
         // With an id the brokers drop the repeats of the library, which sends a message many times while too few
         // replicas are in sync.
-        _topic = target.Row.Topic;
+        (_config, _topic) = (config, target.Row.Topic);
         _idempotent = Build(config, idempotent: true);
         _plain = new(() => Build(config, idempotent: false));
     }
@@ -72,16 +74,39 @@ internal sealed class KafkaSink : IEventSink
         }
     }
 
+    // A producer says only in its statistics that a broker has accepted its connection and its password.
+    public async Task CheckAsync(CancellationToken cancel)
+    {
+        var connected = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var config = new ProducerConfig(_config.ToDictionary()) { StatisticsIntervalMs = 100 };
+        config.Set("enable.sparse.connections", "false");
+        using IProducer<string, byte[]> probe = Build(config, idempotent: false, statistics =>
+        {
+            if (JsonElement.Parse(statistics).GetProperty("brokers").EnumerateObject().Select(broker => broker.Value)
+                .Where(broker => !broker.GetProperty("source").ValueEquals("internal"))
+                .Any(broker => broker.GetProperty("state").ValueEquals("UP")))
+                connected.TrySetResult();
+        });
+        try
+        {
+            await connected.Task.WaitAsync(TargetAccess.Timeout, cancel);
+        }
+        catch (TimeoutException)
+        {
+            throw new IOException(_cause ?? $"no broker has accepted a connection within {TargetAccess.Timeout.TotalSeconds} s");
+        }
+    }
+
     // Disposing waits for the threads of the library.
     public ValueTask DisposeAsync()
         => new(Task.Factory.StartNew(Close, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
 
     // Without a handler the library writes its own lines to the standard error.
-    private IProducer<string, byte[]> Build(ProducerConfig config, bool idempotent)
+    private IProducer<string, byte[]> Build(ProducerConfig config, bool idempotent, Action<string>? statistics = null)
     {
         config.EnableIdempotence = idempotent;
         return new ProducerBuilder<string, byte[]>(config).SetLogHandler((_, _) => { }).SetErrorHandler((_, error) => Heed(error))
-            .Build();
+            .SetStatisticsHandler((_, json) => statistics?.Invoke(json)).Build();
     }
 
     private void Heed(Error error)

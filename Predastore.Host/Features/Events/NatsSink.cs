@@ -6,7 +6,8 @@ using Predastore.Actors.Events;
 namespace Predastore.Host.Features.Events;
 
 /// <summary>Publishes events to JetStream. The stream confirms each one, and drops a repeat by its id.</summary>
-internal sealed class NatsSink(NatsConnection connection, string subject, Task<string> refusal) : IEventSink
+/// <remarks>With core NATS, the server confirms only that it has received an event.</remarks>
+internal sealed class NatsSink(NatsConnection connection, string subject, bool isCore, Task<string> refusal) : IEventSink
 {
     private readonly NatsJSContext _streams = new(connection);
 
@@ -15,8 +16,10 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
     public static async Task<IEventSink> OpenAsync(TargetAccess target)
     {
         string secret = target.Secrets.Secret;
+        var refusals = new NatsRefusals(needsReplies: !target.Row.CoreNats);
         var connection = new NatsConnection(new NatsOpts
         {
+            LoggerFactory = refusals,
             Name = TargetAccess.ClientName,
             Url = string.Join(',', target.Address.Servers.Select(server => server.GetLeftPart(UriPartial.Authority))),
             RequestTimeout = TargetAccess.Timeout,
@@ -34,19 +37,10 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
                 },
             },
         });
-
-        // The server tells of a missing right on the side, and the request would only time out.
-        var refusal = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        connection.ServerError += (_, said) =>
-        {
-            if (said.Kind == NatsServerErrorKind.PermissionsViolation)
-                refusal.TrySetResult(said.Error);
-            return ValueTask.CompletedTask;
-        };
         try
         {
             await connection.ConnectAsync();
-            return new NatsSink(connection, target.Row.Topic, refusal.Task);
+            return new NatsSink(connection, target.Row.Topic, target.Row.CoreNats, refusals.First);
         }
         catch
         {
@@ -57,17 +51,28 @@ internal sealed class NatsSink(NatsConnection connection, string subject, Task<s
 
     public async Task SendAsync(EventMessage message, CancellationToken cancel)
     {
-        Task published = PublishAsync(message, cancel);
-        if (await Task.WhenAny(published, refusal) != published)
+        Task published = isCore ? PublishCoreAsync(message, cancel) : PublishAsync(message, cancel);
+        if (await Task.WhenAny(refusal, published) == refusal || (isCore && refusal.IsCompleted))
         {
             throw new IOException($"the server reports: {await refusal}; "
-                + $"the user must be allowed to publish to {subject}, and to subscribe to _INBOX.>");
+                + $"the user must be allowed to publish to {subject}{(isCore ? "" : ", and to subscribe to _INBOX.>")}");
         }
 
         await published;
     }
 
     public ValueTask DisposeAsync() => connection.DisposeAsync();
+
+    // The server works through a connection in order. So its PONG confirms the event, unless the library has reconnected.
+    private async Task PublishCoreAsync(EventMessage message, CancellationToken cancel)
+    {
+        INatsServerInfo? server = connection.ServerInfo;
+        NatsHeaders? headers = server is { HeadersSupported: true } ? new() { ["Nats-Msg-Id"] = message.Id } : null;
+        await connection.PublishAsync(subject, message.Body, headers, cancellationToken: cancel);
+        await connection.PingAsync(cancel);
+        if ((connection.ServerInfo?.Id, connection.ServerInfo?.ClientId) != (server?.Id, server?.ClientId))
+            throw new IOException("the connection to the server was interrupted");
+    }
 
     private async Task PublishAsync(EventMessage message, CancellationToken cancel)
     {

@@ -19,8 +19,7 @@ internal sealed class TargetAccess
     private TargetAccess(TargetRow row, MasterKeys masters)
     {
         Row = row;
-        Secrets = TargetSecrets.Parser.ParseFrom(
-            row.Secrets.IsEmpty ? [] : masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
+        Secrets = TargetRows.SecretsOf(row, masters);
         Address = TargetAddress.Parse(row.Kind, row.Address + Secrets.Query);
     }
 

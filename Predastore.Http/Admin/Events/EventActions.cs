@@ -26,9 +26,14 @@ public static class EventActions
             { IsRequired = true },
             new("--topic NAME", "The NATS subject, Kafka topic or AMQP routing key.", "target.topic"),
             new("--exchange NAME", "The AMQP exchange. Without it, --topic names a queue.", "target.exchange"),
+            new("--core-nats", "Publish to NATS without a stream. Only current subscribers get an event.", "target.coreNats"),
+            new("--drop-unrouted",
+                "Count an event as delivered if the AMQP exchange routes it to no queue.", "target.dropUnrouted"),
             new("--user NAME", "The user name for the target.", "target.user"),
             new("--secret-file FILE",
                 "A file with the user's password or, without --user, a token for a webhook or NATS.", "target.secret"),
+            new("--auth-scheme NAME",
+                "The word before the token in a webhook's Authorization header. Default: Bearer.", "target.authScheme"),
             new("--signing-key-file FILE", "A file with the key that signs webhook requests.", "target.signingKey"),
             new("--mechanism NAME",
                 "The Kafka SASL mechanism: plain (the default), scram-sha-256 or scram-sha-512.", "target.mechanism"),
@@ -132,6 +137,22 @@ public sealed record EventTarget(string? Name = null, string? Kind = null, strin
 
     public string? Exchange { get; init; }
 
+    /// <summary>How to create the AMQP exchange if it is missing. Default: it must exist.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ExchangeDeclaration? Declare { get; init; }
+
+    /// <summary>True if an event that the AMQP exchange routes to no queue counts as delivered.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DropUnrouted { get; init; }
+
+    /// <summary>True to publish to NATS without the confirmation of a JetStream stream.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool CoreNats { get; init; }
+
+    /// <summary>The word before the token in a webhook's Authorization header. Default: <c>Bearer</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? AuthScheme { get; init; }
+
     public string? User { get; init; }
 
     /// <summary>The password of the user, or a token if there is no user.</summary>
@@ -162,9 +183,17 @@ public sealed record EventTarget(string? Name = null, string? Kind = null, strin
     public override string ToString() => $"target {Name}";
 }
 
+/// <summary>The attributes of an AMQP exchange.</summary>
+/// <param name="Type"><c>direct</c>, <c>fanout</c>, <c>topic</c>, <c>headers</c>, or the type of a plugin.</param>
+public sealed record ExchangeDeclaration(string? Type = null, bool Durable = false, bool AutoDelete = false);
+
 /// <summary>Adds a target, or replaces the target with the same name.</summary>
 public sealed record TargetChange(EventTarget? Target = null, bool SkipTest = false)
 {
+    /// <summary>True to test the target by connecting to it, without a test event.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ConnectOnly { get; init; }
+
     /// <summary>What MinIO's admin API returns for the target. It is stored in plain text.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? MinioSettings { get; init; }

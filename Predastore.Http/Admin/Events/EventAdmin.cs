@@ -58,13 +58,29 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
             throw new AdminException(AdminFault.Refused,
                 $"The bucket {bucket.Name} of account {bucket.Owner} uses the target. "
                 + "Include that account, or change the notifications of the bucket first.");
-        if (!asked.SkipTest && await TryAsync(cluster, target, caller, cancel) is { } error)
-            throw new AdminException(AdminFault.Refused,
-                $"The target did not accept a test event: {error}. Nothing was changed. "
-                + "Correct its settings, or save them untested with --skip-test.");
-        await _rows.ChangeAsync(new Command { PutTarget = target }, $"target {target.Name}", cancel);
-        return new EventAnswer($"The target {target.Name} {(asked.SkipTest ? "" : "accepted a test event and ")}is saved. "
-            + $"Its ARN is {TargetNames.Arn(cluster.Region, target.Name)}");
+        string tested = asked.SkipTest ? "" : await RequireWorkingAsync(cluster, target, asked.ConnectOnly, caller, cancel);
+        var put = new Command { PutTarget = target };
+        await new AdminRows(gate, CommandLevel.Of(put), "such a target").ChangeAsync(put, $"target {target.Name}", cancel);
+        return new EventAnswer(
+            $"The target {target.Name} {tested}is saved. Its ARN is {TargetNames.Arn(cluster.Region, target.Name)}");
+    }
+
+    // Returns what the test has shown.
+    private async Task<string> RequireWorkingAsync(
+        ClusterRow cluster, TargetRow target, bool connectOnly, AdminCaller caller, CancellationToken cancel)
+    {
+        if (!connectOnly)
+        {
+            return await TryAsync(cluster, target, caller, cancel) is not { } error ? "accepted a test event and "
+                : throw new AdminException(AdminFault.Refused,
+                    $"The target did not accept a test event: {error}. Nothing was changed. "
+                    + "Correct its settings, or save them untested with --skip-test.");
+        }
+
+        await using var link = new TargetLink(open, gate.Time);
+        return await link.CheckAsync(target, cancel) is not { } failure ? "accepted a connection and "
+            : throw new AdminException(AdminFault.Refused,
+                $"Cannot connect to the target {target.Name}: {failure}. It was not saved. Start it, or correct its settings.");
     }
 
     private async Task<EventAnswer> RemoveAsync(EventRequest asked, CancellationToken cancel)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Protocol;
 
@@ -8,6 +9,21 @@ namespace Predastore.Http.Admin.Events;
 public sealed record TargetAddress(IReadOnlyList<Uri> Servers, bool UsesTls)
 {
     private const int CharsMax = 2048;
+
+    /// <summary>The parameters in the query of an AMQP address.</summary>
+    public IReadOnlyDictionary<string, ushort> AmqpOptions { get; private init; } = new Dictionary<string, ushort>();
+
+    /// <summary>
+    /// True if a webhook may send a request on to this URL. Only administrators choose where nodes connect and send secrets. So
+    /// it must be a valid address on the same server, or lead from that host's default port to its default port for TLS.
+    /// </summary>
+    public static bool AllowsRedirect(Uri from, Uri to)
+        => to is { IsAbsoluteUri: true, UserInfo: "", AbsoluteUri.Length: <= CharsMax } && to.IdnHost == from.IdnHost
+            && ((to.Scheme, to.Port) == (from.Scheme, from.Port)
+                || (from is { Scheme: "http", IsDefaultPort: true } && to is { Scheme: "https", IsDefaultPort: true }));
+
+    /// <summary>True if both addresses lead to the same servers, by the same protocol.</summary>
+    public bool HasServersOf(TargetAddress other) => Servers.Select(Origin).ToHashSet().SetEquals(other.Servers.Select(Origin));
 
     /// <exception cref="AdminException">It is no address for this kind. The message does not repeat it, because it may hold a password.</exception>
     public static TargetAddress Parse(TargetKind kind, string address)
@@ -30,13 +46,36 @@ public sealed record TargetAddress(IReadOnlyList<Uri> Servers, bool UsesTls)
         bool fits = kind switch
         {
             TargetKind.Webhook => !hosts.Contains(',', StringComparison.Ordinal),
-            TargetKind.Amqp => !path.Contains('?', StringComparison.Ordinal) && path.LastIndexOf('/') <= 0,
+            TargetKind.Amqp => path.Split('?')[0].LastIndexOf('/') <= 0,
             _ => path is "" or "/",
         };
-        return fits ? new TargetAddress([.. hosts.Split(',').Select(ServerOf)], scheme == secure) : throw malformed;
+        TargetAddress parsed = fits ? new([.. hosts.Split(',').Select(ServerOf)], scheme == secure) : throw malformed;
+        return kind == TargetKind.Amqp && path.Split('?', 2) is [_, var query]
+            ? parsed with { AmqpOptions = AmqpOptionsOf(query) }
+            : parsed;
 
         Uri ServerOf(string host) => Urls.TryParse($"{scheme}://{host}{path}", out Uri? url) && url.Port != 0
             ? url.Port > 0 ? url : new UriBuilder(url) { Host = url.IdnHost, Port = scheme == secure ? securePort : port }.Uri
             : throw malformed;
+    }
+
+    private static string Origin(Uri server) => server.GetLeftPart(UriPartial.Authority);
+
+    private static Dictionary<string, ushort> AmqpOptionsOf(string query)
+    {
+        Dictionary<string, ushort> options = [];
+        foreach (string parameter in query.Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (parameter.Split('=') is not [("heartbeat" or "connection_timeout" or "channel_max") and var name, var text]
+                || !ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort value)
+                || !options.TryAdd(name, value))
+            {
+                throw new AdminException(AdminFault.Invalid,
+                    "The query of an AMQP address can have only heartbeat=SECONDS, connection_timeout=MILLISECONDS and "
+                    + $"channel_max=N, each once and with a number up to {ushort.MaxValue}.");
+            }
+        }
+
+        return options;
     }
 }

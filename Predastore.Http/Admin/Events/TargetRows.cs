@@ -20,14 +20,29 @@ public static class TargetRows
     private const int TextBytesMax = 249;
     private const int CaCharsMax = 16 << 10;
     private const int AccountsMax = 100;
+    private const int SchemeCharsMax = 32;
 
     /// <exception cref="AdminException">The target is not valid.</exception>
     public static TargetRow Read(EventTarget target, Shards.Crypto.MasterKeys masters)
     {
-        Require(TargetNames.IsValid(target.Name),
+        (TargetRow row, TargetSecrets secrets) = Check(target);
+        if (secrets.CalculateSize() > 0)
+            row.Secrets = masters.WrapSecret(secrets.ToByteArray());
+        return row;
+    }
+
+    /// <summary>The unwrapped secrets of a target.</summary>
+    public static TargetSecrets SecretsOf(TargetRow row, Shards.Crypto.MasterKeys masters)
+        => TargetSecrets.Parser.ParseFrom(row.Secrets.IsEmpty ? [] : masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
+
+    /// <summary>The row of a target without its secrets, and those.</summary>
+    /// <exception cref="AdminException">The target is not valid.</exception>
+    internal static (TargetRow Row, TargetSecrets Secrets) Check(EventTarget target)
+    {
+        TargetKind kind = TargetNames.KindOf(target.Kind).GetValueOrDefault();
+        Require(TargetNames.IsValid(target.Name, kind),
             $"A target name must have 1 to {TargetNames.CharsMax} letters, digits, hyphens and underscores.");
-        TargetKind[] kinds = [.. Enum.GetValues<TargetKind>().Where(kind => NameOf(kind) == target.Kind)];
-        Require(kinds.Length == 1, "The target kind must be webhook, nats, kafka or amqp.");
+        Require(TargetNames.Of(kind) == target.Kind, "The target kind must be webhook, nats, kafka or amqp.");
         Require(target.MaxBytes is 0 or >= BytesMin, "The outbox must have room for at least 1 MiB.");
         Require(target.MaxDays is >= 0 and <= DaysMax, $"Events can be queued for 1 to {DaysMax} days.");
         Require(target.Batch is >= 0 and <= BatchMax, $"A batch must have 1 to {BatchMax} events.");
@@ -35,31 +50,36 @@ public static class TargetRows
         Require(accounts.Count <= AccountsMax && !accounts.Any(string.IsNullOrEmpty),
             $"A target can list at most {AccountsMax} accounts, each by its id.");
         string address = target.Address ?? "";
-        bool usesTls = TargetAddress.Parse(kinds[0], address).UsesTls;
+        bool usesTls = TargetAddress.Parse(kind, address).UsesTls;
         var row = new TargetRow
         {
-            Name = target.Name, Kind = kinds[0], Address = address.Split('?')[0],
+            Name = target.Name, Kind = kind, Address = kind == TargetKind.Webhook ? address.Split('?')[0] : address,
             Topic = Text(target.Topic, "topic"), Exchange = Text(target.Exchange, "exchange"), User = Text(target.User, "user"), Mechanism = target.Mechanism ?? "",
             Ca = string.IsNullOrWhiteSpace(target.Ca) ? "" : Authorities(target.Ca), Accounts = { accounts.Distinct() },
             BytesMax = (ulong)(target.MaxBytes == 0 ? BytesDefault : target.MaxBytes), DaysMax = (uint)(target.MaxDays == 0 ? DaysDefault : target.MaxDays),
             Batch = (uint)Math.Max(1, target.Batch),
+            CoreNats = target.CoreNats, DropUnrouted = target.DropUnrouted, AuthScheme = target.AuthScheme ?? "",
+            Declare = target.Declare is (var type, var isDurable, var deletesItself)
+                ? new() { Type = Text(type, "exchange type"), Durable = isDurable, AutoDelete = deletesItself }
+                : null,
         };
         Require(usesTls || row.Ca.Length == 0, "A CA is given, but the address does not use TLS.");
         var secrets = new TargetSecrets { Secret = target.Secret ?? "", SigningKey = target.SigningKey ?? "", Query = address[row.Address.Length..] };
         CheckKind(row, secrets);
+        CheckOptions(row, secrets);
         Require(secrets.CalculateSize() <= KeyWrap.SecretBytesMax,
             "The secret, the signing key and the query of the address are limited to about 1,000 bytes in total.");
-        if (secrets.CalculateSize() > 0)
-            row.Secrets = masters.WrapSecret(secrets.ToByteArray());
-        return row;
+        return (row, secrets);
     }
 
     /// <summary>The target without its secrets. The path of a webhook is often a secret too.</summary>
     public static EventTarget Show(TargetRow row, bool withPath = true)
-        => new(row.Name, NameOf(row.Kind), withPath ? row.Address : string.Join('/', row.Address.Split('/').Take(3)))
+        => new(row.Name, TargetNames.Of(row.Kind), withPath ? row.Address : string.Join('/', row.Address.Split('/').Take(3)))
     {
         Topic = OrNull(row.Topic), Exchange = OrNull(row.Exchange), User = OrNull(row.User), Mechanism = OrNull(row.Mechanism), Ca = OrNull(row.Ca),
         Accounts = [.. row.Accounts], MaxBytes = (long)row.BytesMax, MaxDays = (int)row.DaysMax, Batch = (int)row.Batch,
+        CoreNats = row.CoreNats, DropUnrouted = row.DropUnrouted, AuthScheme = OrNull(row.AuthScheme),
+        Declare = row.Declare is { } exchange ? new(exchange.Type, exchange.Durable, exchange.AutoDelete) : null,
     };
 
     private static void CheckKind(TargetRow row, TargetSecrets secrets)
@@ -82,9 +102,23 @@ public static class TargetRows
                 "The topic must be a NATS subject without spaces or wildcards, such as s3.events."),
             TargetKind.Kafka => (row.Topic.Length > 0 && row.Topic.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '-' or '_'),
                 "The topic must be a Kafka topic name: letters, digits, dots, hyphens and underscores."),
-            _ => (row.Topic.Length > 0, "The topic must be a routing key. Without an exchange it is the name of a queue."),
+            _ => (row.Topic.Length + row.Exchange.Length > 0, "Without an exchange, the topic must be the name of a queue."),
         };
         Require(fits, rule);
+    }
+
+    private static void CheckOptions(TargetRow row, TargetSecrets secrets)
+    {
+        Require(!row.CoreNats || row.Kind == TargetKind.Nats, "Only a nats target can use core NATS.");
+        Require(row is { Declare: null, DropUnrouted: false } or { Exchange.Length: > 0 },
+            "Only a target with an exchange can declare it, or drop unrouted events.");
+        Require(row.Declare is null or { Type: "direct" or "fanout" or "topic" or "headers" or ['x', '-', ..] },
+            "The exchange type must be direct, fanout, topic or headers, or begin with x-.");
+        Require(row.AuthScheme.Length == 0 || (row is { Kind: TargetKind.Webhook, User: "" } && secrets.Secret.Length > 0),
+            "Only a webhook with a token has an authorization scheme.");
+        Require(row.AuthScheme.Length <= SchemeCharsMax
+            && row.AuthScheme.All(one => char.IsAsciiLetterOrDigit(one) || one is '-' or '_' or '.'),
+            $"An authorization scheme must be one word of at most {SchemeCharsMax} letters, digits and hyphens.");
     }
 
     // Only the certificates are stored, because the file may hold a private key too.
@@ -108,8 +142,6 @@ public static class TargetRows
         Require(Encoding.UTF8.GetByteCount(text) <= TextBytesMax && !text.Any(char.IsControl), $"The {what} must be one line of at most {TextBytesMax} bytes.");
         return text;
     }
-
-    private static string NameOf(TargetKind kind) => kind.ToString().ToLowerInvariant();
 
     private static string? OrNull(string text) => text.Length > 0 ? text : null;
 

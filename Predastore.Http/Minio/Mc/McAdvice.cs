@@ -20,7 +20,7 @@ internal static class McAdvice
         (["kms/key/delete"], "Deleting a key would make its objects unreadable. Use 's3d admin encryption-key disable'."),
         (["-job"], "There are no batch jobs. Use lifecycle rules, replication or 's3d admin migrate'."),
         (["service-account", "access-key"], "Use 's3d admin key'."),
-        (["config"], "Only notify_* targets are served. For other settings, see docs/reference/configuration.md."),
+        (["config"], "Only notify_* targets can be set, read, reset and imported. See docs/reference/configuration.md."),
         (["kms"], "Use 's3d admin encryption-key'."),
         (["trace", "top/", "profil"], "Use 's3d admin trace'."),
         (["heal/", "background-heal"], "Healing needs no command. 's3d admin disk scrub' verifies the disks now."),
@@ -30,7 +30,7 @@ internal static class McAdvice
         (["tier"], StorageClasses.NoTiering),
         (["site-replication"], "Use 's3d admin site'. It keeps one site as a read-only standby. See docs/guides/failover.md."),
         (["replication"], "Use 's3d admin replication'. See docs/guides/replication.md."),
-        (["service", "update"], "Restart or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
+        (["service", "update"], "Stop or upgrade the process itself. 's3d admin upgrade status' shows the versions."),
         (["info", "metrics"], "Use 's3d status' and 's3d admin usage'."),
         (["log"], "A node logs to its standard output, and 's3d admin audit' shows changes."),
     ];

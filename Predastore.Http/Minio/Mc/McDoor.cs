@@ -67,7 +67,7 @@ internal sealed class McDoor(
             // mc ends the message with a full stop of its own.
             string message = refusal.Message == McKeyOwners.Denied ? refusal.Message : refusal.Message.TrimEnd('.');
             var document = new JsonObject { ["Code"] = refusal.Code, ["Message"] = message, ["RequestId"] = id };
-            await CallBodies.WriteAsync(http, new(refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString())));
+            await McRefusals.WriteAsync(http, name, refusal.Status, Encoding.UTF8.GetBytes(document.ToJsonString()));
         }
 
         AuthResult Verify(AccessKey? stored)

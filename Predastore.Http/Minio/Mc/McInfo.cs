@@ -4,17 +4,39 @@ using Predastore.Actors.Nodes;
 using Predastore.Actors.Objects;
 using Predastore.Http.Admin;
 using Predastore.Http.Iam;
+using Predastore.Http.Requests;
+using Predastore.Http.Settings;
 
 namespace Predastore.Http.Minio.Mc;
 
-/// <summary><c>mc admin info</c>, and the sizes that <c>mc stat</c> shows: the status and the usage in MinIO's words.</summary>
+/// <summary>
+/// The status and the usage in MinIO's words: for <c>mc admin info</c>, <c>mc admin service restart</c> and <c>mc stat</c>.
+/// </summary>
 internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status)
 {
     public (string Route, McAction Action)[] All =>
     [
         ("GET info", new("GetStatus", ServersAsync)),
         ("GET datausageinfo", new("GetUsage", UsageAsync)),
+        ("POST service", new("RestartService", RestartAsync)),
     ];
+
+    // Scripts restart MinIO to apply their changes. Those are in force already, so no node restarts, and no client is cut off.
+    private async Task<JsonNode?> RestartAsync(IamCall call, McCall asked)
+    {
+        if (asked.Parameter("action") != "restart")
+            throw McRefusals.Refuse("service stop, freeze or unfreeze");
+        return new JsonObject
+        {
+            ["action"] = "restart",
+            ["dryRun"] = asked.Target["dry-run"] == "true",
+            ["results"] = new JsonArray([.. (await status(call.Cancel)).Nodes.Select(node => new JsonObject
+            {
+                ["host"] = $"node-{node.Node}",
+                ["err"] = node.State == NodeStates.Up ? "" : "the node is offline",
+            })]),
+        };
+    }
 
     private async Task<JsonNode?> ServersAsync(IamCall call, McCall asked)
     {
@@ -25,6 +47,8 @@ internal sealed class McInfo(Func<CancellationToken, Task<ClusterStatus>> status
         {
             ["mode"] = cluster.Health == ClusterHealth.Down ? "offline" : "online",
             ["region"] = call.Gate.Region,
+            ["sqsARN"] = McCall.List((await call.Gate.ListTargetsAsync(call.Cancel))
+                .Select(target => TargetNames.MinioArn(call.Gate.AnyBucketRegion ? "" : call.Gate.Region, target))),
             ["deploymentID"] = cluster.ClusterId,
             ["buckets"] = new JsonObject { ["count"] = buckets.Count },
             ["objects"] = new JsonObject { ["count"] = buckets.Sum(one => one.Used.Objects) },

@@ -55,7 +55,11 @@ mc admin kms key create root app-key
 says app-key mc admin kms key list root
 refuses 'config notify_redis' mc admin config set root notify_redis:1 key=events
 refuses 'docs/reference/metrics.md' mc admin prometheus metrics root
+refuses 's3d admin backup' mc admin cluster iam export root
+refuses 's3d admin backup' mc admin cluster bucket export root
 refuses 's3d admin backup' mc --json admin cluster iam export root
+refuses 'Stop or upgrade the process' mc admin service stop root
+refuses 'Access Denied' mc --json admin service restart ann
 refuses "no tiering" mc ilm tier ls root
 refuses "s3d admin site" mc admin replicate info root
 refuses replicationSync mc replicate add root/one --remote-bucket ann/two --sync

@@ -38,6 +38,14 @@ internal sealed class AmqpReceiver : Receiver
         await _names.DisposeAsync();
     }
 
+    public async Task UseAsync(Func<IChannel, Task> use)
+    {
+        var factory = new ConnectionFactory { Uri = new(Target.Address!), UserName = Target.User!, Password = Target.Secret! };
+        await using IConnection connection = await factory.CreateConnectionAsync();
+        await using IChannel channel = await connection.CreateChannelAsync();
+        await use(channel);
+    }
+
     protected override async Task OpenAsync()
     {
         ChaosOptions.RequireLong();
@@ -72,12 +80,4 @@ internal sealed class AmqpReceiver : Receiver
             ["ERL_EPMD_PORT"] = "14369", ["RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS"] = "-kernel inet_dist_use_interface {127,0,0,1}",
         },
     };
-
-    private async Task UseAsync(Func<IChannel, Task> use)
-    {
-        var factory = new ConnectionFactory { Uri = new Uri(Target.Address!), UserName = Target.User!, Password = Target.Secret! };
-        await using IConnection connection = await factory.CreateConnectionAsync();
-        await using IChannel channel = await connection.CreateChannelAsync();
-        await use(channel);
-    }
 }

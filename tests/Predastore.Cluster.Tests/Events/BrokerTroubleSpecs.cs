@@ -63,6 +63,53 @@ public sealed class BrokerTroubleSpecs : IAsyncLifetime
         Assert.Null(await SendAsync(broker.Target, "a"));
     }
 
+    // Core NATS ignores such a message, and then answers the ping that would confirm it.
+    [SkippableFact]
+    public async Task Event_that_core_NATS_denies_should_never_count_as_delivered()
+    {
+        await using Receiver broker = await Receiver.StartAsync("nats");
+        EventTarget core = broker.Target with { CoreNats = true };
+        for (int attempt = 0; attempt < 20; attempt++)
+            Assert.Contains("Permissions Violation for Publish", await SendAsync(core with { User = "mute" }, "denied"));
+        Assert.Null(await SendAsync(core with { User = "deaf" }, "a"));
+        await Wait.UntilAsync(async () => await broker.ReadAsync() is [{ Key: "a" }], Limit, "the event in the stream");
+    }
+
+    [SkippableTheory]
+    [InlineData("webhook")]
+    [InlineData("nats")]
+    [InlineData("kafka")]
+    public async Task Check_should_pass_while_the_target_runs(string kind)
+    {
+        TargetRow row;
+        await using (Receiver broker = await Receiver.StartAsync(kind))
+        {
+            row = TargetRows.Read(broker.Target, Masters);
+            Assert.Null(await _link.CheckAsync(row, default));
+            await _link.DisconnectAsync();
+        }
+
+        Assert.Matches("(?i)refused|can not connect", await _link.CheckAsync(row, default));
+    }
+
+    [SkippableFact]
+    public async Task Exchange_should_be_declared_only_if_it_is_missing_and_has_a_type()
+    {
+        await using Receiver broker = await Receiver.StartAsync("amqp");
+        TargetRow missing = TargetRows.Read(broker.Target with { Exchange = "missing" }, Masters);
+        Assert.Contains("no exchange missing", await _link.CheckAsync(missing, default));
+        await _link.DisconnectAsync();
+
+        // The exchange exists with another type, and has a reserved name.
+        Assert.Null(await SendAsync(broker.Target with { Declare = new("fanout") }, "a"));
+        await _link.DisconnectAsync();
+        EventTarget fresh = broker.Target with { Exchange = "fresh", Topic = null, Declare = new("fanout") };
+        Assert.Contains("no queue for the exchange fresh", await SendAsync(fresh, "b"));
+        Assert.Contains("no queue for the exchange fresh", await SendAsync(fresh with { Declare = new("topic") }, "b"));
+        Assert.Null(await SendAsync(fresh with { DropUnrouted = true }, "b"));
+        Assert.Equal("a", Assert.Single(await broker.ReadAsync()).Key);
+    }
+
     [SkippableFact]
     public async Task Kafka_with_too_few_replicas_should_be_named()
     {

@@ -23,6 +23,12 @@ internal sealed class NatsReceiver : Receiver
 
     public override ValueTask DisposeAsync() => _broker.DisposeAsync();
 
+    public NatsConnection Connect() => new(new NatsOpts
+    {
+        Url = Target.Address!, AuthOpts = new NatsAuthOpts { Username = Target.User, Password = Target.Secret },
+        ConnectTimeout = TimeSpan.FromMinutes(1), RequestTimeout = TimeSpan.FromMinutes(1),
+    });
+
     protected override async Task OpenAsync()
     {
         await File.WriteAllTextAsync(Path.Combine(_broker.Folder, "users.conf"), $$"""
@@ -50,10 +56,4 @@ internal sealed class NatsReceiver : Receiver
             BrokerProcess.Find("/usr/sbin/nats-server"),
                 ["-js", "-sd", _broker.Folder, "-a", _broker.Host, "-p", "14222", "-c", "users.conf"]),
         "Server is ready");
-
-    private NatsConnection Connect() => new(new NatsOpts
-    {
-        Url = Target.Address!, AuthOpts = new NatsAuthOpts { Username = Target.User, Password = Target.Secret },
-        ConnectTimeout = TimeSpan.FromMinutes(1), RequestTimeout = TimeSpan.FromMinutes(1),
-    });
 }

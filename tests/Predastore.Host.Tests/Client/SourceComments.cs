@@ -22,7 +22,8 @@ internal sealed partial class SourceComments(params string[] folders)
     public string Of(Type type, string member)
     {
         (string comment, string body) = Find(type);
-        Match own = Regex.Match(body, $@"((?:^ *///.*\n)+) *public [^(=\n]* {member}\s+(?:\{{|=>)", RegexOptions.Multiline);
+        Match own = Regex.Match(
+            body, $@"((?:^ *///.*\n)+)(?: *\[.*\n)* *public [^(=\n]* {member}\s+(?:\{{|=>)", RegexOptions.Multiline);
         return own.Success ? Element(own.Groups[1].Value, "summary") : Element(comment, $"param name=\"{member}\"");
     }
 

@@ -165,6 +165,7 @@ public sealed class ServerCommandSpecs : FolderSpecs
         _variables["MINIO_DOMAIN"] = "minio";
         _variables["MINIO_API_CORS_ALLOW_ORIGIN"] = "https://a.example.com,https://b.example.com";
         _variables["MINIO_NOTIFY_KAFKA_ENABLE"] = "on";
+        _variables["MINIO_NOTIFY_KAFKA_TOPIC_OTHER"] = "events";
 
         NodePlan node = await StartAsync("");
 
@@ -173,7 +174,8 @@ public sealed class ServerCommandSpecs : FolderSpecs
         Assert.Equal(["minio"], node.Of(NodeSetting.Domains));
         Assert.Equal(["https://a.example.com", "https://b.example.com"], node.Of(NodeSetting.CorsOrigins));
         Assert.Contains("is well known", _said);
-        Assert.Contains("warning: MINIO_NOTIFY_KAFKA_ENABLE has no effect in Predastore; add event targets", _said);
+        Assert.Contains("is refused: notify_kafka: MINIO_NOTIFY_KAFKA_BROKERS is missing", _said);
+        Assert.Contains("warning: MINIO_NOTIFY_KAFKA_TOPIC_OTHER has no effect in Predastore", _said);
     }
 
     private async Task<string> RefusalAsync(string words)

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Events;
@@ -87,13 +89,65 @@ public sealed class MinioFormSpecs : EventDoor
     [Theory]
     [InlineData("kafka", "ObjectCreated:*", "the target hook is of the kind webhook")]
     [InlineData("redis", "ObjectCreated:*", "the target hook is of the kind webhook")]
-    [InlineData("webhook", "ObjectAccessed:*", "--event put,delete")]
+    [InlineData("webhook", "ObjectAccessed:GetRetention", "is not supported")]
     public async Task Wrong_rule_should_be_refused_with_the_reason(string kind, string name, string reason)
     {
         Door.Store.FeatureLevel = 3;
         RawAnswer answer = await Configure(MinioRule(kind, name)).SendAsync();
         Assert.Equal(400, answer.Status);
         Assert.Contains(reason, answer.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rule_that_is_sent_twice_should_get_the_error_that_mc_can_ignore()
+    {
+        Door.Store.FeatureLevel = 3;
+        string rule = MinioRule("webhook", "ObjectCreated:*");
+        S3Call twice = Configure(rule + rule);
+        Assert.Contains("are the same", (await twice.SendAsync()).Body, StringComparison.Ordinal);
+        RawAnswer ofMc = await (twice with { Unsigned = [("User-Agent", "MinIO (linux; amd64) mc")] }).SendAsync();
+        Assert.Contains("filtering rule defined with overlapping prefixes", ofMc.Body, StringComparison.Ordinal);
+
+        // A rule that asks for more is no repeat, so it must be stored.
+        await OkAsync(Configure(rule + MinioRule("webhook", "ObjectCreated:*", "ObjectRemoved:*")));
+        await OkAsync(Call("PUT", "k"));
+        await OkAsync(Call("DELETE", "k"));
+        await DispatchAsync();
+        Assert.Equal(["s3:ObjectCreated:Put", "s3:ObjectRemoved:Delete"], Messages.Select(message => $"{message["EventName"]}"));
+    }
+
+    [Fact]
+    public async Task Reads_should_succeed_without_a_quorum_and_be_reported_afterwards()
+    {
+        S3Call configure = Configure(MinioRule("webhook", "ObjectAccessed:*"));
+        Door.Store.FeatureLevel = Feature.ReadEvents - 1;
+        Assert.Equal(501, (await configure.SendAsync()).Status);
+        Door.Store.FeatureLevel = Feature.ReadEvents;
+        await OkAsync(configure);
+        await OkAsync(Call("PUT", "k", "hi\n"));
+        Door.Store.BeforeCommand = () => throw new StoreException(StoreFailure.Unavailable, "no leader is known");
+
+        await OkAsync(Call("GET", "k"));
+        await OkAsync(Call("HEAD", "k"));
+        Assert.Equal(404, (await Call("GET", "missing").SendAsync()).Status);
+        await DispatchAsync(outbox => outbox.Sent == 2);
+
+        Assert.Equal(["s3:ObjectAccessed:Get", "s3:ObjectAccessed:Head"], Messages.Select(message => $"{message["EventName"]}"));
+        Assert.All(Records, record => Assert.Equal(3, (int)record["s3"]!["object"]!["size"]!));
+    }
+
+    [Fact]
+    public async Task Reads_beyond_the_memory_of_the_node_should_be_dropped_and_reported()
+    {
+        Door.Store.FeatureLevel = Feature.ReadEvents;
+        var reads = new ReadEvents(Door.Gate);
+        var read = new ObjectRead { Key = new string('k', 1000) };
+        for (int count = 0; count < (ReadEvents.WaitingBytesMax / read.CalculateSize()) + 7; count++)
+            reads.Add(read);
+
+        ExpectedFault fault = await Assert.ThrowsAsync<ExpectedFault>(() => reads.Job.Round(new JobRound(default)));
+
+        Assert.Contains("of 7 reads were dropped", fault.Message, StringComparison.Ordinal);
     }
 
     private static string MinioRule(string kind, params string[] events)

@@ -19,7 +19,7 @@ public sealed class NotificationSpecs : EventDoor
         { Rule("a:b"), "not the ARN" },
         { Rule() + Rule(more: Pictures), "1 and 2 overlap" },
         { Rule(more: "<Id>a</Id>") + Rule("other", "<Id>a</Id>"), "have the id a" },
-        { Rule(more: "<Event>s3:ObjectAccessed:*</Event>"), "is not supported" },
+        { Rule(more: "<Event>s3:ObjectAccessed:*</Event>"), "--event put,delete" },
         { Rule(more: Pictures + Pictures), "has the element Filter twice" },
         { Rule(more: "<Filter><Key/></Filter>"), "Filter cannot have the element Key" },
     };
