@@ -18,7 +18,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
     private const string MessageReader = "Akka.Remote.EndpointReader";
     private const string ConnectionClosed = "Akka.Remote.EndpointDisassociatedException";
     private const string OwnPrefix = "Predastore.";
-    private const int SourcesMax = 256;
+    private const int SourcesMax = 256, ActorEvent = 6;
     private readonly BoundedCache<string, (ILogger, LineBudget)> _sources = new(SourcesMax);
     private readonly ILoggerFactory _factory =
         Context.System.Settings.Setup.Get<LoggerFactorySetup>().Value.LoggerFactory;
@@ -53,7 +53,7 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         if (own)
         {
             // A warning says in its text what happened; a stack is for what nobody expected.
-            Log.Actor(log, level, text, level >= LogLevel.Error || log.IsEnabled(LogLevel.Debug) ? line.Cause : null);
+            Pass(text, level >= LogLevel.Error || log.IsEnabled(LogLevel.Debug) ? line.Cause : null);
             return;
         }
 
@@ -62,14 +62,22 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
             return;
         if (log.IsEnabled(LogLevel.Debug))
         {
-            Log.Actor(log, level, text, line.Cause);
+            Pass(text, line.Cause);
             return;
         }
 
         text = FirstLine(text);
         if (line.Cause is { } cause)
             text += ": " + FirstLine(cause.GetBaseException().Message);
-        Log.Actor(log, level, dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)", null);
+        Pass(dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)", null);
+
+        void Pass(string whole, Exception? shown)
+        {
+            var parts = line.Message as LogMessage;
+            string? template = own ? parts?.Format ?? whole : null;
+            var state = new ActorLine(whole, template, parts?.Parameters() ?? [], line.Cause);
+            log.Log(level, ActorEvent, state, shown, static (entry, _) => entry.Text);
+        }
     }
 
     private static bool HasLeftCluster()

@@ -24,7 +24,4 @@ internal static partial class Log
 
     [LoggerMessage(7, LogLevel.Warning, "Node {Node} could not join the cluster with actor system {Incarnation}; retrying with a new one")]
     public static partial void NotJoined(ILogger log, uint node, int incarnation);
-
-    [LoggerMessage(EventId = 6, Message = "{Text}")]
-    public static partial void Actor(ILogger log, LogLevel level, string text, Exception? error);
 }

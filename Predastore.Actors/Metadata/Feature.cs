@@ -326,6 +326,9 @@ public static class Feature
     /// <summary>The state machine applies all <see cref="Metadata.VersionRules"/> to versions from outside.</summary>
     public const uint VersionRules = 6;
 
+    /// <summary>Nodes store a history of figures, and ask each other for it and for the files of a support archive.</summary>
+    public const uint Diagnostics = 6;
+
     /// <summary>A hybrid clock that is far ahead can be reset.</summary>
     public const uint StampReset = 6;
 

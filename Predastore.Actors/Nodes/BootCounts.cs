@@ -15,7 +15,8 @@ namespace Predastore.Actors.Nodes;
 /// after that is counted at once, because any copy from the idle hours lacks it.
 /// </summary>
 internal sealed class BootCounts(
-    IDisk disk, NodeDisks disks, Registrar registrar, ObjectLayer objects, TimeSpan interval, TimeSpan idleInterval, ILogger log)
+    IDisk disk, NodeDisks disks, DriveWakeups wakeups, Registrar registrar, ObjectLayer objects, TimeSpan interval,
+    TimeSpan idleInterval, ILogger log)
 {
     /// <summary>Counts each disk separately, so that one that hangs does not delay the others.</summary>
     public Job OfDisk(uint id)
@@ -78,6 +79,7 @@ internal sealed class BootCounts(
             if (IdentityFile.TryRead(disk, folder) is not { } stored || stored.Number != storageId)
                 return null;
             last = new LastCount(state, TimeProvider.System.GetTimestamp());
+            wakeups.Written(folder);
             return IdentityFile.CountBoot(disk, folder, stored);
         }
     }

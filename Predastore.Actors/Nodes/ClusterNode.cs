@@ -9,6 +9,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 
@@ -41,6 +42,9 @@ public sealed class ClusterNode : IAsyncDisposable
         (NodePeers peers, NodeReplica? replica, ObjectLayer layer) = (network.Peers, metadata.Replica, objects.Layer);
         DiskChanges = new DiskChanges(Disks, peers);
         Space = new NodeSpace(local.Disk, Disks, replica, peers, network.Service);
+        Diagnostics = new NodeDiagnostics(peers);
+        Wakeups = new DriveWakeups(
+            () => Disks.Directories, replica?.Raft.Settings.DataPath, folder => MountTable.Read().FileSystemOf(folder));
         _rewind = new NodeRewind(layer, peers, network.Service, local.Logger, local.Stopping);
         Masters = new NodeMasterKeys(local.Masters, layer, replica, peers, local.Logger);
         Backups = new NodeBackups(Node, replica, disks.CopySource, layer, local.Masters);
@@ -74,6 +78,12 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeSpace"/>
     public NodeSpace Space { get; }
+
+    /// <inheritdoc cref="NodeDiagnostics"/>
+    public NodeDiagnostics Diagnostics { get; }
+
+    /// <inheritdoc cref="DriveWakeups"/>
+    public DriveWakeups Wakeups { get; }
 
     /// <inheritdoc cref="NodeLevels"/>
     public NodeLevels Levels { get; }

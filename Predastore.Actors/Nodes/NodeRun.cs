@@ -41,7 +41,7 @@ internal sealed class NodeRun(
             if (replica is not null)
                 loops.Add(node.Jobs.RunAsync(replica.Scrub.JobsOf(objects.Maintenance, log), cancel));
             var counts = new BootCounts(
-                disk, node.Disks, registrar, objects, node.TimeOf("predastore.count-interval"),
+                disk, node.Disks, node.Wakeups, registrar, objects, node.TimeOf("predastore.count-interval"),
                 node.TimeOf("predastore.idle-count-interval"), log);
             node.Disks.RunForEach(id => [counts.OfDisk(id), rollbacks.JobOf(id, node.Disks.FolderOf)]);
             Job[] counting = replica is null ? [] : [counts.OfReplica(replica.Raft)];

@@ -8,6 +8,9 @@ internal static class QuestionKinds
     public const uint Topology = 16;
     public const uint File = 17;
     public const uint Traffic = 24;
+    public const uint RequestTotals = 25;
+    public const uint Figures = 26;
+    public const uint Support = 27;
     public const uint Watch = 40;
     public const uint DiskTrace = 41;
     public const uint Listen = 43;

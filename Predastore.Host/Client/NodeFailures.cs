@@ -46,7 +46,8 @@ internal sealed class NodeFailures(StatusTarget target)
                     + $"root key, so run 's3d status' with that key ({RootKey.User} and {RootKey.Password}) to see why",
                 _ => $"no node responded ({reasons})",
             },
-            ExitCode.Unreachable);
+            ExitCode.Unreachable)
+        { IsDenial = _denial is not null };
     }
 
     // A caller with a valid signature is told which permission is missing.

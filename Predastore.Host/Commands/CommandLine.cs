@@ -28,6 +28,7 @@ internal static class CommandLine
         root.Subcommands.Add(CertsCommand.Create(context));
         root.Subcommands.Add(KeygenCommand.Create(context));
         root.Subcommands.Add(WaitCommand.Create(context));
+        root.Subcommands.Add(SupportCommand.Create(context));
         root.Subcommands.Add(CheckCommand.Create(context));
         root.Subcommands.Add(new RecoverCommand(context).Create());
         root.Subcommands.Add(RestoreCommand.Create(context));

@@ -6,6 +6,9 @@ public sealed class StartupException(string message, ExitCode exitCode = ExitCod
 {
     /// <summary>What the process exits with.</summary>
     public ExitCode ExitCode { get; } = exitCode;
+
+    /// <summary>True if a node denied access. That has the same exit code as an outage.</summary>
+    public bool IsDenial { get; init; }
 }
 
 /// <summary>Exit codes of <c>s3d</c>.</summary>

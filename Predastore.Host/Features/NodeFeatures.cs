@@ -7,6 +7,7 @@ using Predastore.Host.Features.Cluster;
 using Predastore.Host.Features.Compression;
 using Predastore.Host.Features.Damage;
 using Predastore.Host.Features.Events;
+using Predastore.Host.Features.Figures;
 using Predastore.Host.Features.Keys;
 using Predastore.Host.Features.Ldap;
 using Predastore.Host.Features.Migration;
@@ -15,6 +16,7 @@ using Predastore.Host.Features.Nats;
 using Predastore.Host.Features.Replication;
 using Predastore.Host.Features.Rewind;
 using Predastore.Host.Features.Sites;
+using Predastore.Host.Features.Support;
 
 namespace Predastore.Host.Features;
 
@@ -26,6 +28,7 @@ internal static class NodeFeatures
         // These store what must apply to the very first requests, and so also to imported objects and to new buckets.
         NodeFeature[] defaults = [new RewindFeature(node), new CompressionFeature(node), new LdapFeature(node)];
         var migration = new MigrationFeature(node, after: defaults);
+        var history = new HistoryFeature(node);
         return
         [
             new ClusterFeature(node),
@@ -40,6 +43,8 @@ internal static class NodeFeatures
             new SiteFeature(node),
             new BackupFeature(node),
             new DamageFeature(node),
+            history,
+            new SupportFeature(node, history),
             new NatsFeature(node),
             new AlertFeature(node),
             new MonitoringFeature(node),

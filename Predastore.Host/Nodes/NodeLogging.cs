@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Console;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Support;
 using Predastore.Host.Plans;
 using Predastore.Host.Status;
 
@@ -18,6 +19,7 @@ internal static class NodeLogging
         .AddFilter("Microsoft.AspNetCore.Server.Kestrel.BadRequests", LogLevel.Warning)
         // While this logger is on at any level, the web server makes an activity and a scope for every request.
         .AddFilter("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None)
+        .AddProvider(RecentLog.OfNode(plan.Node)).AddFilter<RecentLog>(nameof(Predastore), RecentLog.Level)
         .AddConsole(console => console.FormatterName = NodeLogFormatter.FormatterName)
         .Services.AddSingleton<ConsoleFormatter, NodeLogFormatter>()
         .Configure<NodeLogFormatterOptions>(format =>

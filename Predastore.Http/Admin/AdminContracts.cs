@@ -28,5 +28,6 @@ public static class AdminContracts
         .. Users.IdentityActions.All,
         .. Reviews.ReviewActions.All,
         .. Damage.DamageActions.All,
+        .. Figures.HistoryActions.All, .. Support.SupportActions.All,
     ];
 }

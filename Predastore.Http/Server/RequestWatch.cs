@@ -33,6 +33,7 @@ internal sealed class RequestWatch(S3Metrics metrics, S3EndpointOptions options,
         if (request.Trace is { } trace)
             request.EndTrace(options.Tracer!, trace, id);
         options.Traffic.Add(request, id);
+        options.Counts?.Add(request.Status, request.TurnAround, request.Received, request.Sent);
         AccessLog? log = options.AccessLog;
         LogSource? source = buckets.SourceOf(request);
         if (log is null && source is null)

@@ -59,6 +59,9 @@ public sealed record S3EndpointOptions : GateOptions
     /// <summary>Keeps the last requests for the web console.</summary>
     public LiveTraffic Traffic { get; init; } = new(TimeProvider.System);
 
+    /// <summary>Counts the requests for the history of figures; null for no counts.</summary>
+    public RequestCounts? Counts { get; init; }
+
     /// <summary>Domains under which <c>bucket.domain</c> names a bucket, longest first.</summary>
     public IReadOnlyList<string> Domains { get; init; } = [];
 

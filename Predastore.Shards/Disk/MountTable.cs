@@ -75,9 +75,12 @@ public sealed partial class MountTable(string mountInfo, string fstab)
         return Lines(mountInfo)
             .Where(fields => fields.Length > 4 && Holds(fields[4], path) && TypeOf(fields) != "autofs")
             .OrderBy(fields => fields[4].Length).LastOrDefault();
-
-        static string? TypeOf(string[] fields) => fields.SkipWhile(field => field != "-").ElementAtOrDefault(1);
     }
+
+    private static string? TypeOf(string[] fields) => fields.SkipWhile(field => field != "-").ElementAtOrDefault(1);
+
+    /// <summary>The kind of the file system of a folder, such as <c>ext4</c>; null if the table does not tell.</summary>
+    public string? TypeOf(string folder) => MountOf(Resolve(folder, LinksMax)) is { } mount ? TypeOf(mount) : null;
 
     /// <summary>The mount point that <c>/etc/fstab</c> names for a folder, if nothing is mounted there; else null.</summary>
     public string? MissingMountOf(string folder)

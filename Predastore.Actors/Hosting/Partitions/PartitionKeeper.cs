@@ -111,7 +111,7 @@ internal sealed class PartitionKeeper : UntypedActor, IWithTimers
                 or ObjectDisposedException or InvalidDataException);
             _log.Log(
                 isDefect ? LogLevel.ErrorLevel : LogLevel.WarningLevel, error,
-                $"Maintenance of partition {_partition} failed {_failures} times in a row: {error.Message}");
+                "Maintenance of partition {0} failed {1} times in a row: {2}", _partition, _failures, error.Message);
         }
 
         if (error is null && _work.HasMore(_partition))

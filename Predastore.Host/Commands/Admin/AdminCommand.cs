@@ -27,6 +27,7 @@ internal static class AdminCommand
             CensusCommand.Create(context).WithAlias("census"),
             DamageCommands.Create(context),
             TraceCommand.Create(context),
+            HistoryCommand.Create(context),
             SettingsCommands.Create(context),
             UpgradeCommand.Create(context),
             MasterKeyCommands.Create(context),

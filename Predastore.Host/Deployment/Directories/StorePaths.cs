@@ -7,6 +7,7 @@ namespace Predastore.Host.Deployment.Directories;
 /// <code>
 /// DIR/_predastore/disk             the shards of this disk; its identity has the disk ID
 /// DIR/_predastore/node-N/db        the metadata; in the home only
+/// DIR/_predastore/node-N/figures   the history of figures; in the home only
 /// DIR/_predastore/disk/metadata    a copy of it, or the stamp that names the copies; in all other directories
 /// DIR/_predastore/indexes          the shard indexes; in the directory of --index-dir only
 /// DIR/_predastore/store            the StoreNote

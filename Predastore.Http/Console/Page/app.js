@@ -37,7 +37,7 @@ const VIEWS = {
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
   rewind: rewindView, changes: changesView, undelete: undeleteView, deleted: deletedView,
-  safety: safetyView, backups: backupsView, audit: auditView, alerts: alertsView,
+  safety: safetyView, backups: backupsView, audit: auditView, alerts: alertsView, history: historyView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();

@@ -41,7 +41,7 @@ export async function showMenu(main) {
         user && !(noKeys('iam:ListAccessKeys') && noKeys('iam:CreateAccessKey')) && item('keys', 'My keys', 'key')),
       part('Cluster',
         item('safety', 'Is my data safe?', 'lock'), item('health', 'Health', 'server'), item('alerts', 'Alerts', 'bad'), item('traffic', 'Requests', 'pulse'),
-        item('backups', 'Backups', 'archive'), item('replication', 'Replication', 'copy'))),
+        item('history', 'History', 'clock'), item('backups', 'Backups', 'archive'), item('replication', 'Replication', 'copy'))),
     el('div.who', {},
       el('div.grow', { title: arn }, el('strong.cut', {}, name), el('span.hint.cut', {}, account)),
       iconButton('moon', 'Switch between light and dark', switchTheme),

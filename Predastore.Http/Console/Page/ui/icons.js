@@ -8,6 +8,7 @@ const PATHS = {
   bars: 'M4 4v16h16M9 16v-5M13.5 16V7M18 16v-3',
   bell: 'M4.5 17h15L18 14v-4a6 6 0 0 0-12 0v4zM10 20.5h4',
   bucket: 'M4 6.5c0-3.5 16-3.5 16 0s-16 3.5-16 0l2 12c.5 2.7 11.5 2.7 12 0l2-12',
+  clock: `${circle(12, 12, 9)}M12 7v5l3.5 2`,
   close: 'M6 6l12 12M18 6L6 18',
   copy: 'M9 9h11v11H9zM15 5V4H4v11h1',
   download: 'M12 4v11M7.5 11l4.5 4.5 4.5-4.5M5 20h14',
