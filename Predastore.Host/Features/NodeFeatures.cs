@@ -28,7 +28,7 @@ internal static class NodeFeatures
         // These store what must apply to the very first requests, and so also to imported objects and to new buckets.
         NodeFeature[] defaults = [new RewindFeature(node), new CompressionFeature(node), new LdapFeature(node)];
         var migration = new MigrationFeature(node, after: defaults);
-        var history = new HistoryFeature(node);
+        var (history, alerts) = (new HistoryFeature(node), new AlertFeature(node));
         return
         [
             new ClusterFeature(node),
@@ -44,9 +44,9 @@ internal static class NodeFeatures
             new BackupFeature(node),
             new DamageFeature(node),
             history,
-            new SupportFeature(node, history),
+            new SupportFeature(node, history, alerts.Admin),
             new NatsFeature(node),
-            new AlertFeature(node),
+            alerts,
             new MonitoringFeature(node),
         ];
     }

@@ -30,6 +30,7 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
         ClusterShape shape = ClusterShape.Three with
         {
             HasMetrics = true,
+            Hocon = "predastore.alert-delay = 6s",
             S3Settings = $"slow_request_ms = 0\ndomains = [\"{Canary}.example\"]",
             MoreToml = $"[metrics]\ntoken = \"{Canary}-metrics-token\"\nbuckets = 10",
         };
@@ -41,6 +42,9 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
                 && status.Damage?.FirstLost is not null && _quoted.Any(text => text.Contains("webhook-path")));
             Assert.Contains($"{Canary}-key", cluster.LogOf(2));
             Assert.Contains(status.Problems!, problem => problem.Code == "objects-lost" && problem.Message.Contains(Canary));
+            await Poll.UntilAsync(
+                async () => (await cluster.AdminAsync(1, "problem", "history", "--all", "--json")).Contains($"{Canary}-key"),
+                ServerHosts.Limit, () => "the lost object among the past problems", TimeSpan.FromSeconds(1));
             byte[][] secrets =
             [
                 File.ReadAllBytes(cluster.Files.KeyFile),
@@ -58,6 +62,7 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
             Assert.Contains(files.Values, text => text.Contains("predastore.bucket.objects{bucket=\"<withheld"));
             Assert.Contains(status.Storages[0].Name, files["cluster/status.json"]);
             Assert.Contains("\"code\": \"objects-lost\"", files["cluster/status.json"]);
+            Assert.Contains("\"code\": \"objects-lost\"", files["cluster/problems.json"]);
             Assert.Contains("\"requestsPerSecond\"", files["cluster/history-month.json"]);
 
             await RefusalsAsync(cluster, userKey, userSecret);
@@ -85,6 +90,8 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
             + $"--secret-file {Secret("token")} --signing-key-file {Secret("signing-key")} --skip-test");
         await AdminAsync($"events set --name {Canary}-basic --kind webhook --address {peer}/basic --user {Canary}-login "
             + $"--secret-file {Secret("url-password")} --skip-test");
+        await AdminAsync($"alert add --name {Canary}-chat --kind webhook --address {peer}/{Canary}-alert-path "
+            + $"--secret-file {Secret("alert")} --skip-test");
         await AdminAsync($"ldap set --url {peer.Replace("http", "ldap")} --bind-dn cn={Canary} --user-base dc={Canary} "
             + $"--bind-password-file {Secret("ldap")} --user-filter (uid=%s) --skip-test");
         await AdminAsync($"remote set --name {Canary}-source --address {peer} --plain-http --key-id {Canary}-id --skip-test "

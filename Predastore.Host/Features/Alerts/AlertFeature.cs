@@ -36,10 +36,12 @@ internal sealed class AlertFeature : NodeFeature, IAlertDelivery
         ProblemMetrics.AddTo(_meter, () => _watch.Last, context.Node.Problems, _time);
     }
 
+    public ProblemAdmin Admin => new(_context, NewId, _time);
+
     public override IEnumerable<Problem> Problems() => _sender.Problems();
 
     public override IEnumerable<AdminAction> Actions(Gate gate)
-        => new AlertAdmin(gate, this).Actions().Concat(new ProblemAdmin(_context, NewId, _time).Actions());
+        => new AlertAdmin(gate, this).Actions().Concat(Admin.Actions());
 
     public override Task OpenAsync(CancellationToken cancel)
     {

@@ -72,7 +72,7 @@ internal sealed partial class ProblemAdmin(NodeContext context, Func<ulong> newI
             });
     }
 
-    private async Task<ProblemHistory> HistoryAsync(ProblemPeriod asked, CancellationToken cancel)
+    public async Task<ProblemHistory> HistoryAsync(ProblemPeriod asked, CancellationToken cancel)
     {
         await _problems.ShareAsync(cancel);
         long sinceMs = Math.Max(

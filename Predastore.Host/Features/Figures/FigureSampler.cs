@@ -1,6 +1,5 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
-using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Console;
 
@@ -12,13 +11,12 @@ internal sealed class FigureSampler(NodeContext context, RequestCounts counts)
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
     private readonly ClusterNode _node = context.Node;
-    private readonly NodeStatusSource _status = new(context.Cluster, context.Node);
     private readonly RequestDeltas _deltas = new(context.Node.Node);
 
     public async Task<FigureSample> TakeAsync(CancellationToken cancel)
     {
         IReadOnlyList<uint> nodes = context.Cluster.Now.Nodes;
-        Task<ClusterStatus> asked = _status.GetAsync(cancel);
+        Task<ClusterStatus> asked = context.Status.GetAsync(cancel);
         Task<QueryResult?> cluster = QueryAsync(new() { GetCluster = new() }, cancel);
         Task<QueryResult?> usage = _node.Store.FeatureLevel >= Feature.Quotas
             ? QueryAsync(new() { ListUsage = new() }, cancel)

@@ -1,11 +1,12 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Host.Features.Alerts;
 using Predastore.Host.Features.Figures;
 using Predastore.Host.Plans;
-using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Figures;
+using Predastore.Http.Admin.Problems;
 using Predastore.Http.Admin.Support;
 using Predastore.Http.Requests;
 
@@ -21,11 +22,11 @@ internal sealed class SupportFeature : NodeFeature
 
     private readonly NodeContext _context;
     private readonly HistoryFeature _history;
-    private readonly NodeStatusSource _status;
+    private readonly ProblemAdmin _problems;
 
-    public SupportFeature(NodeContext context, HistoryFeature history)
+    public SupportFeature(NodeContext context, HistoryFeature history, ProblemAdmin problems)
     {
-        (_context, _history, _status) = (context, history, new(context.Cluster, context.Node));
+        (_context, _history, _problems) = (context, history, problems);
         context.Node.Diagnostics.Serve(Diagnostic.Support, async (_, cancel) => (await OwnAsync(cancel)).ToByteArray());
     }
 
@@ -57,13 +58,15 @@ internal sealed class SupportFeature : NodeFeature
 
     private async Task<SupportPart> ClusterAsync(CancellationToken cancel)
     {
-        Task<ClusterStatus> status = _status.GetAsync(cancel);
+        Task<ClusterStatus> status = _context.Status.GetAsync(cancel);
         Task<KnownNames> names = NamesAsync(status, cancel);
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
         return PartOf(await CollectAsync(
             new()
             {
                 ["status.json"] = async () => RedactedJson.Of(await status, ClusterStatusJson.Default.ClusterStatus, await names),
+                ["problems.json"] = async () => RedactedJson.Of(
+                    await _problems.HistoryAsync(new(All: true), cancel), ProblemJson.Default.ProblemHistory, await names),
                 ["history-day.json"] = () => HistoryAsync(new(now.AddDays(-1))),
                 ["history-month.json"] = () => HistoryAsync(new(now - Forecast.Basis, Points: Forecast.Basis.Days * 24)),
             },
@@ -94,7 +97,7 @@ internal sealed class SupportFeature : NodeFeature
     private async Task<SupportFiles> OwnAsync(CancellationToken cancel)
     {
         NodePlan plan = _context.Plan;
-        Task<ClusterStatus> status = _status.GetAsync(cancel);
+        Task<ClusterStatus> status = _context.Status.GetAsync(cancel);
         KnownNames names = await NamesAsync(status, cancel);
         return await CollectAsync(
             new()

@@ -3,18 +3,21 @@ import { admin } from '../api/client.js';
 import { timeChart } from '../ui/charts.js';
 import { button } from '../ui/controls.js';
 import { el, go, href } from '../ui/dom.js';
-import { number, size, span, time } from '../ui/format.js';
-import { card, empty, heading, live } from '../ui/layout.js';
+import { count, number, size, span, time } from '../ui/format.js';
+import { badge, card, empty, guarded, heading, live, table } from '../ui/layout.js';
 import { notice } from '../ui/messages.js';
+import { toneOf } from './problems.js';
 
 /**
  * @typedef {{ state: string, message: string, fullAt: string?, fullAtRecentRate: string? }} Forecast
  * @typedef {{ since: string, until: string, stepSeconds: number, points: Record<string, any>[], forecast: Forecast }} History
+ * @typedef {{ problem: import('./problems.js').Problem, ended: string? }} PastProblem
  * @typedef {[name: string, colour: number, field: string]} Line
  * @typedef {{ title: string, format: (value: number) => string, lines: Line[], base?: number, least?: number }} Graph
  */
 
 const REFRESH_MS = 60_000;
+const PROBLEMS_SHOWN = 100;
 const HOUR_MS = 3_600_000;
 const KEPT_MS = 720 * HOUR_MS;
 const SOON_MS = 14 * 24 * HOUR_MS;
@@ -63,9 +66,12 @@ export async function historyView(page, name = '24h', end = '') {
   const endMs = () => (end ? Date.parse(end) : Date.now());
   const { pause, content } = await live(page, REFRESH_MS, async () => {
     const range = { since: new Date(endMs() - rangeMs).toISOString(), until: end ? new Date(end).toISOString() : undefined };
-    /** @type {History} */
-    const history = await admin('history', range, page.signal);
-    return [forecastNotice(history.forecast), graphs(history)];
+    /** @type {[History, unknown]} */
+    const [history, problems] = await Promise.all([
+      admin('history', range, page.signal),
+      guarded(null, async () => pastProblems(await admin('problem/history', { since: range.since }, page.signal), end)),
+    ]);
+    return [forecastNotice(history.forecast), graphs(history), problems];
   });
 
   /** @param {number} byMs */
@@ -109,3 +115,30 @@ function graphs({ since, until, stepSeconds, points }) {
       points.some(point => point.partial) && ' Some requests are missing, because a node was offline or restarted.'),
   ];
 }
+
+/**
+ * @param {{ problems: PastProblem[] }} past Those that lasted into the range or beyond it.
+ * @param {string} end Empty for now.
+ */
+function pastProblems({ problems }, end) {
+  const startOf = (/** @type {PastProblem} */ { problem }) => Date.parse(problem.since ?? '');
+  const found = problems.filter(one => !end || startOf(one) <= Date.parse(end));
+  /** @type {[string, (one: PastProblem) => unknown, string?][]} */
+  const columns = [
+    ['Problem', ({ problem: { severity, subject, message } }) => [
+      el('div.row', {}, badge(severity, toneOf(severity)), el('strong', {}, subject)), el('p.hint', {}, message),
+    ], 'subject'],
+    ['Code', ({ problem }) => el('code', {}, problem.code), 'extra'],
+    ['Began', one => el('a', { href: hrefAround(startOf(one)) }, time(startOf(one)))],
+    ['Lasted', one => (one.ended ? span(Math.max(0, Date.parse(one.ended) - startOf(one)) / 1000) : 'still open')],
+  ];
+  const more = found.length > PROBLEMS_SHOWN
+    && el('span.hint', {}, `The newest ${PROBLEMS_SHOWN} of ${count(found.length, 'problem')}`);
+  return card('Problems in this range', more,
+    table('Problems in this range', columns, found.slice(0, PROBLEMS_SHOWN), empty('good', 'No problems')));
+}
+
+/** @type {(ms: number) => string} */
+const hrefAround = ms => (ms + 3 * HOUR_MS > Date.now()
+  ? href('history', '6h')
+  : href('history', '6h', new Date(ms + 3 * HOUR_MS).toISOString()));
