@@ -9,7 +9,7 @@ namespace Predastore.Actors.Problems;
 public static class ProblemKinds
 {
     /// <summary>The subjects of problems that belong to no host, disk or remote.</summary>
-    public const string OfCluster = "cluster", OfMetadata = "metadata", OfObjects = "objects", OfBackups = "backups";
+    public const string OfCluster = "cluster", OfMetadata = "metadata", OfObjects = "objects";
 
     private const string Status = "s3d status --verbose", Replication = "s3d admin replication status";
     private const string Site = "s3d admin site status", Recovery = "s3d admin recovery status";
@@ -134,8 +134,7 @@ public static class ProblemKinds
         "objects-lost", Critical, "Objects are lost",
         "Restore them with 's3d admin damage restore --from REPOSITORY' or 's3d admin damage restore --from-replica'. "
         + "If no copy exists, run 's3d admin damage give-up'.",
-        "s3d admin damage list --state lost", "recovery.md#lost-objects")
-    { Delay = TimeSpan.FromSeconds(15) });
+        "s3d admin damage list --state lost", "recovery.md#lost-objects"));
 
     public static readonly ProblemKind DisksOffline = Add(new(
         "disks-offline", Degraded, "Objects have less redundancy, because disks are offline",

@@ -29,9 +29,22 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
         var server = MailServer.Parse(connection.Address);
         SecureSocketOptions security = server.BeginsWithTls ? SecureSocketOptions.SslOnConnect
             : connection is { User: "", Ca: "" } ? SecureSocketOptions.None : SecureSocketOptions.StartTls;
-        using var client = new Client(HttpHandlers.TrustOf(connection.Ca), refused);
+        using var client = new Client(HttpHandlers.TrustOf(connection.Ca), refused)
+        {
+            ServerCertificateValidationCallback = HttpHandlers.RequireValid("--target-ca"),
+            CheckCertificateRevocation = false,
+        };
         using MimeMessage mail = MailOf(message);
-        await client.ConnectAsync(server.Host, server.Port, security, cancel);
+        try
+        {
+            await client.ConnectAsync(server.Host, server.Port, security, cancel);
+        }
+        catch (SslHandshakeException error) when (error.InnerException is { } cause)
+        {
+            // The library's own message is a page of possible reasons.
+            throw new IOException("the TLS handshake failed", cause);
+        }
+
         if (connection.User.Length > 0)
             await client.AuthenticateAsync(connection.User, password, cancel);
         await client.SendAsync(mail, cancel);
@@ -62,12 +75,12 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
         private string _lastRefusal = "";
 
         protected override SslClientAuthenticationOptions GetSslClientAuthenticationOptions(
-            string host, RemoteCertificateValidationCallback remoteCertificateValidationCallback) => new()
-            {
-                TargetHost = host,
-                CertificateChainPolicy = trust,
-                RemoteCertificateValidationCallback = HttpHandlers.RequireValid("--target-ca"),
-            };
+            string host, RemoteCertificateValidationCallback remoteCertificateValidationCallback)
+        {
+            SslClientAuthenticationOptions options = base.GetSslClientAuthenticationOptions(host, remoteCertificateValidationCallback);
+            options.CertificateChainPolicy = trust;
+            return options;
+        }
 
         protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response)
             => refused(_lastRefusal = $"the mail server refuses the recipient {mailbox.Address}: {response.Response}");

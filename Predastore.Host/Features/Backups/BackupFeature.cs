@@ -72,7 +72,7 @@ internal sealed class BackupFeature : NodeFeature
             return [];
         ProblemKind kind = schedule is { State: BackupSchedule.Upgrading or BackupSchedule.Paused }
             or { LacksMigration: true, LastFault: null } ? ProblemKinds.BackupWaiting : ProblemKinds.BackupFailed;
-        return WarningOf(schedule) is { } warning ? [kind.Of(ProblemKinds.OfBackups, warning)] : [];
+        return WarningOf(schedule) is { } warning ? [kind.Of(schedule!.Repository!, warning)] : [];
     }
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new BackupAdmin(_table, _node).Actions().Concat(

@@ -36,7 +36,7 @@ internal sealed partial class ScheduledBackup(
         RoundAsync)
     {
         Place = JobPlace.Leader,
-        Failure = message => ProblemKinds.BackupFailed.Of(ProblemKinds.OfBackups, message),
+        Failure = message => ProblemKinds.BackupFailed.Of(table.Repository, message),
         FirstPause = TimeSpan.FromSeconds(1),
         Tolerates = error => error is StoreException,
     };

@@ -79,8 +79,8 @@ public sealed class SmallDisk : IDisposable
     }
 
     /// <summary>Takes what is free, but for some bytes.</summary>
-    public void FillUp(long leftBytes)
-        => File.WriteAllBytes(Ballast, new byte[new DriveInfo(_path).AvailableFreeSpace - leftBytes]);
+    public void FillUp(long leftBytes) => File.OpenHandle(
+        Ballast, FileMode.Create, FileAccess.Write, preallocationSize: new DriveInfo(_path).AvailableFreeSpace - leftBytes).Dispose();
 
     /// <summary>Gives back what <see cref="FillUp()"/> took.</summary>
     public void Free() => File.Delete(Ballast);
