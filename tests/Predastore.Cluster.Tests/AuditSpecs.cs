@@ -81,6 +81,8 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("compression/set", "SetCompression store: off", Type(admin, "compression set --mode off"));
         yield return ("quota/set", "SetQuota", Type(admin, $"quota set --bucket {Bucket} --objects 9"));
         yield return ("events/set", "SetEventTarget", () => events.SetAsync(target));
+        yield return ("alert/add", "AddAlertTarget", Type(admin, "alert add --name a --kind events --event-target hook --skip-test"));
+        yield return ("alert/remove", "RemoveAlertTarget", Type(admin, "alert remove --name a"));
         yield return ("events/resend", "ResendEvents", Type(admin, "events resend --name hook"));
         yield return ("events/skip", "SkipEvents", SkipAsync);
         yield return ("events/remove", "RemoveEventTarget", Type(admin, "events remove --name hook --force"));

@@ -15,7 +15,7 @@ public static class ProblemActions
         "problem/acknowledge", AdminEffect.Changes, ProblemJson.Default.ProblemAcknowledgement, ProblemJson.Default.OpenProblems,
         "Stop the alerts about a problem for a time. It alerts again if it gets worse, and still counts for the health.")
     {
-        Needs = ["admin:ConfigUpdate"],
+        Needs = ["admin:ManageNodes"],
         UnderLock = LockRule.Allowed,
         MayChangeNothing = true,
         Flags =

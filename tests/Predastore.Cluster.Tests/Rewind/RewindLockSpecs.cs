@@ -45,6 +45,9 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         ldap/set {"configuration": {"url": "ldap://127.0.0.1:1", "userBases": ["dc=a"], "userFilter": "(uid=%s)"}}
         ldap/sync ldap/remove {}
         events/set {"target": {"name": "hook", "kind": "webhook", "address": "SELF"}, "skipTest": true}
+        alert/add {"target": {"name": "hook", "kind": "chat", "address": "SELF"}, "skipTest": true}
+        alert/test alert/remove {"name": "hook"}
+        problem/acknowledge {"code": "rewind-unlocking", "seconds": 60}
         events/test events/resend events/resume events/skip events/remove {"name": "hook"}
         remote/accept {"name": "other", "buckets": ["*"], "deletes": true}
         remote/set {"name": "other", "address": "SELF", "keyId": "unknown", "secret": "unknown-secret"}
