@@ -38,7 +38,7 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
     public async Task Nearly_full_store_should_send_one_message()
     {
         SmallDisk[] disks = MountDisks(2);
-        Pager pager = await StartAsync(_server["disk{1...2}"], "--metadata-dir", _server["ssd"]);
+        Pager pager = await StartAsync(_server["disk{1...2}"]);
         Array.ForEach(disks, disk => disk.FillUp(leftBytes: DiskBytes / 8));
 
         string message = await pager.StartedAsync("disk-full", _server["disk1"]);

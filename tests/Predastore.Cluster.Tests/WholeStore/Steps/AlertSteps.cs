@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Checks;
+using Predastore.Cluster.Tests.WholeStore.Model;
 using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
