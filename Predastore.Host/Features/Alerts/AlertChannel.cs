@@ -2,7 +2,7 @@ using System.Text;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Host.Features.Events;
-using Predastore.Http.Admin.Alerts;
+using Predastore.Http.Admin.Events;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Features.Alerts;
@@ -22,7 +22,7 @@ internal sealed class AlertChannel(MasterKeys masters, TimeProvider time)
         SinkOpener open = target.Kind switch
         {
             AlertKind.AlertMail => (row, _) => Task.FromResult<IEventSink>(
-                new MailSink(target, AlertTargetRows.SecretsOf(row, masters).Secret, reason => refusal = reason)),
+                new MailSink(target, TargetRows.SecretsOf(row, masters).Secret, reason => refusal = reason)),
             AlertKind.AlertHeartbeat => (row, _) => Task.FromResult<IEventSink>(TargetAccess.Heartbeat(row, masters)),
             _ => TargetAccess.Opener(masters),
         };

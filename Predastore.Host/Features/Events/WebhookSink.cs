@@ -21,8 +21,6 @@ internal sealed class WebhookSink : IEventSink
     private readonly Uri _address;
     private readonly byte[][] _signingKeys;
 
-    public bool IsHeartbeat { get; init; }
-
     public WebhookSink(TargetAccess target)
     {
         (_address, _signingKeys) = (target.Address.Servers[0], [.. KeysOf(target.Secrets.SigningKey)]);
@@ -38,6 +36,9 @@ internal sealed class WebhookSink : IEventSink
     }
 
     public int MessagesMax => 8;
+
+    /// <summary>True to send a GET without the message.</summary>
+    public bool IsHeartbeat { get; init; }
 
     // Only 307 and 308 repeat the POST. After any other redirect, the success of a GET would confirm nothing.
     public async Task SendAsync(EventMessage message, CancellationToken cancel)

@@ -54,14 +54,11 @@ public static partial class AlertTargetRows
     public static bool AreAlike(AlertTargetRow one, AlertTargetRow other, Shards.Crypto.MasterKeys masters)
     {
         return Bare(one).Equals(Bare(other))
-            && SecretsOf(one.Connection, masters).Equals(SecretsOf(other.Connection, masters));
+            && TargetRows.SecretsOf(one.Connection, masters).Equals(TargetRows.SecretsOf(other.Connection, masters));
 
         static AlertTargetRow Bare(AlertTargetRow row)
             => new(row) { CreatedMs = 0, Connection = new(row.Connection) { Secrets = ByteString.Empty } };
     }
-
-    public static TargetSecrets SecretsOf(TargetRow row, Shards.Crypto.MasterKeys masters)
-        => TargetSecrets.Parser.ParseFrom(row.Secrets.IsEmpty ? [] : masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
 
     private static void ReadMailboxes(AlertTarget target, AlertTargetRow row)
     {
@@ -93,8 +90,7 @@ public static partial class AlertTargetRows
             SigningKey = target.SigningKey,
             Ca = target.Ca,
         };
-        TargetRow row = TargetRows.Read(webhook, masters);
-        TargetSecrets secrets = SecretsOf(row, masters);
+        (TargetRow row, TargetSecrets secrets) = TargetRows.Check(webhook);
         string server = string.Join('/', row.Address.Split('/').Take(3));
         secrets.Query = row.Address[server.Length..] + secrets.Query;
         Require(
