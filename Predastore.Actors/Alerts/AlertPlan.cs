@@ -32,11 +32,13 @@ public static class AlertPlan
             .. log.Episodes.Where(one => one is { IsDue: true, IsDuplicate: false })
                 .Select(one => one.IsOpen ? OfOpen(one) : OfEnded(one)).OfType<AlertItem>()
                 .OrderBy(item => item.Reason == AlertReason.Ended).ThenByDescending(item => Severity.Rank(item.Problem.Severity))
-                .ThenBy(item => item.Problem.Code, StringComparer.Ordinal).ThenBy(item => item.Problem.Subject, StringComparer.Ordinal),
+                .ThenBy(item => item.Problem.Code, StringComparer.Ordinal)
+                .ThenBy(item => item.Problem.Subject, StringComparer.Ordinal),
         ];
 
         // One reminder a day names all problems. The absolute value keeps a clock that was far ahead from ending the reminders.
-        bool reminds = items.Any(item => item.Reason == AlertReason.Reminder && Math.Abs(nowMs - Known(item.Episode)!.AtMs) >= DayMs);
+        bool reminds =
+            items.Any(item => item.Reason == AlertReason.Reminder && Math.Abs(nowMs - Known(item.Episode)!.AtMs) >= DayMs);
         return [.. items.Where(item => reminds || item.Reason != AlertReason.Reminder)];
 
         // A target that was replaced under the same name may be another recipient.
@@ -60,7 +62,9 @@ public static class AlertPlan
             bool isOwed = Known(episode) is { } sent
                 ? !sent.ToldEnd
                 : Wants(episode.Text.Severity) && episode.Acknowledgement is null && episode.EndedMs > target.CreatedMs;
-            return isOwed && nowMs - episode.EndedMs < DayMs ? new AlertItem(AlertReason.Ended, episode, episode.ToProblem()) : null;
+            return isOwed && nowMs - episode.EndedMs < DayMs
+                ? new AlertItem(AlertReason.Ended, episode, episode.ToProblem())
+                : null;
         }
     }
 

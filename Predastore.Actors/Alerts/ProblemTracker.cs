@@ -123,9 +123,10 @@ public sealed class ProblemTracker(TimeSpan delay, Func<ulong> newId)
 
         // Counts in a message change all the time, and each change of the log is a write on every node.
         bool becomesDue = Left(episode, seen) <= early;
-        return becomesDue || Severity.Rank(problem.Severity) > Severity.Rank(episode.Text.Severity)
-            ? new Episode(episode) { IsDue = episode.IsDue || becomesDue, Text = Episode.TextOf(problem, episode.Text.Revision + 1) }
-            : episode;
+        if (!becomesDue && Severity.Rank(problem.Severity) <= Severity.Rank(episode.Text.Severity))
+            return episode;
+        EpisodeText text = Episode.TextOf(problem, episode.Text.Revision + 1);
+        return new Episode(episode) { IsDue = episode.IsDue || becomesDue, Text = text };
     }
 
     /// <param name="Lasted">How long the problem has been seen without a cause.</param>

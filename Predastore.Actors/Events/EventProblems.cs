@@ -19,14 +19,17 @@ public static class EventProblems
         {
             yield return ProblemKinds.RecoveryWaiting.Of(
                 "events",
-                $"The event targets {string.Join(", ", paused)} have been paused since the restore: run 's3d admin events resume'.")
+                $"The event targets {string.Join(", ", paused)} have been paused since the restore: "
+                + "run 's3d admin events resume'.")
                 with { Command = "s3d admin events resume" };
         }
 
         foreach (OutboxState late in all.Where(
             one => one is { Outbox.IsPaused: false, WaitingMs: > 0 } && now.ToUnixTimeMilliseconds() - one.WaitingMs > WaitMsMax))
         {
-            string dropped = late.Outbox.Dropped > 0 ? $", and {Plural.Count((long)late.Outbox.Dropped, "event")} had to be dropped" : "";
+            string dropped = late.Outbox.Dropped > 0
+                ? $", and {Plural.Count((long)late.Outbox.Dropped, "event")} had to be dropped"
+                : "";
             yield return ProblemKinds.EventsWait.Of(
                 $"event target {late.Target.Name}",
                 $"Events for {late.Target.Name} have been queued since {TimeText.FormatMinute(late.WaitingMs)}{dropped}.");

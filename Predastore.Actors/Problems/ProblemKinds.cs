@@ -219,7 +219,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind RewindEvicted = Add(new(
         "rewind-evicted", Notice, "A rewind window is shorter than its setting",
-        "Add disks, raise the size limit of the history, or shorten the window.", "s3d admin rewind status", "rewind.md#disk-space")
+        "Add disks, raise the size limit of the history, or shorten the window.", "s3d admin rewind status",
+        "rewind.md#disk-space")
     { Delay = Hour });
 
     // Other sites and systems
@@ -252,7 +253,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind ReplicationFails = Add(new(
         "replication-fails", Warning, "Some versions cannot be replicated",
-        "Repair the cause that the replication status gives for each version.", Replication, "troubleshooting.md#replication-fails")
+        "Repair the cause that the replication status gives for each version.", Replication,
+        "troubleshooting.md#replication-fails")
     { Delay = Minutes, Causes = [StandbyStalled] });
 
     public static readonly ProblemKind ReplicationLags = Add(new(
@@ -270,7 +272,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind ReplicationRolledBack = Add(new(
         "replication-rolled-back", Warning, "One end of a replication was restored, rolled back or cloned",
-        "Shut down a clone, or follow the message if the copy is the real one.", Replication, "recovery.md#rollbacks-and-clones"));
+        "Shut down a clone, or follow the message if the copy is the real one.", Replication,
+        "recovery.md#rollbacks-and-clones"));
 
     public static readonly ProblemKind ReplicationShared = Add(new(
         "replication-target-shared", Warning, "Several sources replicate to one bucket",
@@ -278,7 +281,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind MigrationStalled = Add(new(
         "migration-stalled", Warning, "A migration or an import cannot use its source",
-        "Start the source, or repair its address and its key.", "s3d admin migrate status", "migration.md#keep-the-source-healthy"));
+        "Start the source, or repair its address and its key.", "s3d admin migrate status",
+        "migration.md#keep-the-source-healthy"));
 
     public static readonly ProblemKind EventsWait = Add(new(
         "events-wait", Notice, "Events have waited ten minutes for their target",

@@ -44,15 +44,21 @@ internal static class SiteProblems
         if (row.Problem.Length > 0)
         {
             yield return StandbyStalled.Of(
-                site, $"The other site {row.Remote} has had a problem since {TimeText.Format(row.ProblemSinceMs)}: {row.Problem}");
+                site,
+                $"The other site {row.Remote} has had a problem since {TimeText.Format(row.ProblemSinceMs)}: {row.Problem}");
         }
 
         if (row.Follows && view.ReadMs - row.HeardMs > SiteView.SilenceMsMax)
-            yield return StandbyStalled.Of(site, $"This standby has heard nothing from the primary since {TimeText.Format(row.HeardMs)}.");
+        {
+            yield return StandbyStalled.Of(
+                site, $"This standby has heard nothing from the primary since {TimeText.Format(row.HeardMs)}.");
+        }
+
         if (row.Leads && view.Progress.Failing > 0)
         {
             yield return ReplicationFails.Of(
-                site, $"Versions that fail to replicate to the standby: {view.Progress.Failing}. {view.Progress.Error}".TrimEnd());
+                site,
+                $"Versions that fail to replicate to the standby: {view.Progress.Failing}. {view.Progress.Error}".TrimEnd());
         }
 
         if (row.Leads && !view.IsRestored && view.Progress.Paused > 0)

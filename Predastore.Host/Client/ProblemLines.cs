@@ -5,16 +5,17 @@ using Spectre.Console;
 
 namespace Predastore.Host.Client;
 
-/// <summary>The problems of a status in a terminal. An effect gets one line, and a cause also its code and the next step.</summary>
+/// <summary>
+/// The problems of a status in a terminal. An effect gets one line, and a cause also its code and the next step.
+/// </summary>
 internal static class ProblemLines
 {
     public static void Write(IAnsiConsole console, IEnumerable<Problem> problems)
     {
         foreach (Problem problem in problems)
         {
-            string line = SafeText.Line(problem.Node is null || problem.Message.Contains(problem.Subject, StringComparison.Ordinal)
-                ? problem.Message
-                : $"{problem.Subject}: {problem.Message}");
+            bool isNamed = problem.Node is null || problem.Message.Contains(problem.Subject, StringComparison.Ordinal);
+            string line = SafeText.Line(isNamed ? problem.Message : $"{problem.Subject}: {problem.Message}");
             if (problem.Severity == Severity.Notice)
                 console.WriteLine($"note: {line}");
             else

@@ -103,7 +103,8 @@ internal static class StatusSummary
         {
             StorageStatus[] disks = Present(status.Storages.Where(disk => disk.Node == node.Node));
             string healthy = disks.Length == 0 ? "-" : $"{disks.Count(disk => disk.State == DiskStates.Ok)} of {disks.Length}";
-            Tables.Row(table, $"{node.Node}", node.Name, StatusTable.StateOf(node), node.Replica?.Role ?? "-", healthy, Free(disks));
+            Tables.Row(
+                table, $"{node.Node}", node.Name, StatusTable.StateOf(node), node.Replica?.Role ?? "-", healthy, Free(disks));
         }
 
         return table;

@@ -48,7 +48,8 @@ internal sealed partial class PublicCertificate
         if (Ends - now < (life / 6 < EndsSoon ? life / 6 : EndsSoon))
         {
             yield return ProblemKinds.CertificateExpiring.OfThisNode(
-                $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}", _files.Cert);
+                $"its S3 certificate {(Ends < now ? "expired" : "expires")} on {Ends:yyyy-MM-dd}: replace {_files.Cert}",
+                _files.Cert);
         }
 
         if (_loaded.Omitted is { } subject)

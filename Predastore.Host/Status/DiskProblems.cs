@@ -24,7 +24,8 @@ internal static class DiskProblems
         .. from report in inputs.Reports.Values.OrderBy(report => report.Node)
            from disk in report.SlowDisks
            select DiskSlow.OfDisk(
-               status, disk, $"Disk {disk} of node {report.Node} is slow, so requests avoid it where redundancy allows: check the disk."),
+               status, disk,
+               $"Disk {disk} of node {report.Node} is slow, so requests avoid it where redundancy allows: check the disk."),
         .. from disk in status.Storages
            where disk is { Unused: false, Scrub: { Percent: null, Ended: { } ended } } && inputs.Now - ended > UnscrubbedMax
            select ScrubOverdue.OfDisk(

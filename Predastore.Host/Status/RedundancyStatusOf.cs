@@ -59,7 +59,8 @@ internal static class RedundancyStatusOf
         {
             (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost: 1);
             string set = $"s3d admin erasure set --data {data} --parity {parity}";
-            string message = $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
+            string message =
+                $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
                 + $"cannot survive the loss of one: run '{set}'.";
             yield return ProblemKinds.SchemeTooWeak.Of(ProblemKinds.OfCluster, message) with { Command = set };
         }
@@ -81,7 +82,8 @@ internal static class RedundancyStatusOf
             if (MaintenanceUntil(node, inputs) is { } until)
             {
                 string end = $"s3d admin node maintenance --node {node} --end";
-                string message = $"Node {node} is in maintenance mode until {TimeText.FormatMinute(until)}, so its shards are not "
+                string message =
+                    $"Node {node} is in maintenance mode until {TimeText.FormatMinute(until)}, so its shards are not "
                     + $"rebuilt while it is offline. To end maintenance, run '{end}'.";
                 yield return ProblemKinds.Maintenance.OfHost(status, node, message) with { Command = end };
             }

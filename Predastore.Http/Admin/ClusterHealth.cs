@@ -81,5 +81,6 @@ public static class ClusterHealth
     internal static int ShardsOn(IEnumerable<StorageStatus> disks, RingStatus ring) => disks.GroupBy(disk => disk.Zone).Sum(zone => Math.Min(
         ring.ShardsPerZone ?? int.MaxValue, zone.CountBy(disk => disk.Node).Sum(node => Math.Min(ring.ShardsPerNode ?? int.MaxValue, node.Value))));
 
-    private static int Rank(string word) => Words.TakeWhile(known => known != word).Count();
+    /// <summary>From 0 for ok.</summary>
+    public static int Rank(string word) => Words.TakeWhile(known => known != word).Count();
 }

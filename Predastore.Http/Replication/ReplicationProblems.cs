@@ -23,7 +23,8 @@ internal static class ReplicationProblems
            let heard = source.Max()
            where now - heard > SilenceMax
            select ReplicationSilent.Of(
-               $"replication key {source.Key}", $"The source with the key {source.Key} was last heard at {TimeText.Format(heard!.Value)}.");
+               $"replication key {source.Key}",
+               $"The source with the key {source.Key} was last heard at {TimeText.Format(heard!.Value)}.");
 
     public static IEnumerable<Problem> Of(ReplicationStreamRow[] streams, ReplicationRows rows)
     {
@@ -51,13 +52,15 @@ internal static class ReplicationProblems
         if (total is { Failed: > 0, Site: false })
         {
             yield return Raise(
-                ReplicationFails, "status", $"fails for {Count(total.Failed, "version")}. Run '{Command("status")}' for details.");
+                ReplicationFails, "status",
+                $"fails for {Count(total.Failed, "version")}. Run '{Command("status")}' for details.");
         }
 
         if (total.LagSeconds > LagSecondsMax)
         {
             yield return Raise(
-                ReplicationLags, "status", $"is {Length(total.LagSeconds)} behind, with {Count(total.Waiting, "version")} pending.");
+                ReplicationLags, "status",
+                $"is {Length(total.LagSeconds)} behind, with {Count(total.Waiting, "version")} pending.");
         }
 
         if (total.Compared is { Left: > 0 } compared)

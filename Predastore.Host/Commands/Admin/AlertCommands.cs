@@ -33,7 +33,8 @@ internal static class AlertCommands
         {
             Tables.Row(
                 table, target.Name!, target.Kind!, target.Severity ?? "-", sent is { } at ? TimeText.FormatMinute(at) : "-",
-                target.To is { } to ? $"{string.Join(", ", to)} through {target.Address}" : target.Address ?? target.EventTarget!);
+                target.To is { } to ? $"{string.Join(", ", to)} through {target.Address}"
+                    : target.Address ?? target.EventTarget!);
         }
 
         console.Write(table);

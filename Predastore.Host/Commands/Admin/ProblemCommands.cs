@@ -30,7 +30,8 @@ internal static class ProblemCommands
                 ? [$"Caused by: {cause}"]
                 : [$"What to do: {problem.Advice}", $"Next command: {problem.Command}"];
             console.WriteLine();
-            console.WriteLine(SafeText.Line($"{problem.Code} of {problem.Subject}: {problem.Severity}{ProblemLines.Times(problem)}"));
+            console.WriteLine(
+                SafeText.Line($"{problem.Code} of {problem.Subject}: {problem.Severity}{ProblemLines.Times(problem)}"));
             foreach (string line in steps.Prepend(problem.Message))
                 console.WriteLine($"  {SafeText.Line(line)}");
         }

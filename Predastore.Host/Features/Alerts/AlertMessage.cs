@@ -20,7 +20,8 @@ namespace Predastore.Host.Features.Alerts;
 /// <param name="Title">It holds no names.</param>
 /// <param name="Problems">Empty in a test message.</param>
 internal sealed record AlertMessage(
-    string Id, string Cluster, string? ClusterId, string Sender, string Health, string Title, IReadOnlyList<AlertedProblem> Problems)
+    string Id, string Cluster, string? ClusterId, string Sender, string Health, string Title,
+    IReadOnlyList<AlertedProblem> Problems)
 {
     [JsonPropertyOrder(-1)]
     public string Type { get; } = "predastore.alert";
@@ -32,7 +33,8 @@ internal sealed record AlertMessage(
     {
         IEnumerable<string> parts = items.Select(item => string.Create(
             CultureInfo.InvariantCulture, $"{item.Episode.Id} {item.Reason} {item.Episode.SentTo(target)?.Count}"));
-        string id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{target} {string.Join(',', parts)}")))[..32];
+        string id =
+            Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{target} {string.Join(',', parts)}")))[..32];
         AlertedProblem[] problems = [.. items.Select(item => AlertedProblem.Of(item, status))];
         AlertMessage message = Make(status, id, AlertText.Title(problems), problems);
         return message with { Text = AlertText.Body(message) };
@@ -66,7 +68,8 @@ internal sealed record AlertedProblem(
         (Problem problem, Episode episode) = (item.Problem, item.Episode);
         return new(
             item.Reason.ToString().ToLowerInvariant(), problem.Code, problem.Severity, problem.Subject, problem.Message,
-            problem.Advice, problem.Command, TimeText.Clamp(episode.SinceMs), episode.IsOpen ? null : TimeText.Clamp(episode.EndedMs),
+            problem.Advice, problem.Command, TimeText.Clamp(episode.SinceMs),
+            episode.IsOpen ? null : TimeText.Clamp(episode.EndedMs),
             episode.IsOpen ? [.. ProblemList.EffectsOf(problem, status.Problems ?? []).Select(effect => effect.Message)] : []);
     }
 }

@@ -15,10 +15,11 @@ namespace Predastore.Host.Features.Alerts;
 /// </summary>
 /// <param name="problems">The log.</param>
 /// <param name="channel">Sends.</param>
-/// <param name="pause">Before the first retry, and a sixth of that between two heartbeats.</param>
+/// <param name="pause">Before the first retry. Heartbeats are about six of these apart.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">For deliveries and their errors.</param>
-internal sealed partial class AlertSender(NodeProblems problems, AlertChannel channel, TimeSpan pause, TimeProvider time, ILogger log)
+internal sealed partial class AlertSender(
+    NodeProblems problems, AlertChannel channel, TimeSpan pause, TimeProvider time, ILogger log)
 {
     private static readonly TimeSpan RetryMax = TimeSpan.FromMinutes(5);
 
@@ -32,7 +33,8 @@ internal sealed partial class AlertSender(NodeProblems problems, AlertChannel ch
     public IEnumerable<Problem> Problems()
         => from one in _attempts.OrderBy(one => one.Key, StringComparer.Ordinal)
            where one.Value.Error is not null
-           select ProblemKinds.AlertsFail.Of(SubjectOf(one.Key), $"it cannot send to the alert target {one.Key}: {one.Value.Error}")
+           select ProblemKinds.AlertsFail.Of(
+               SubjectOf(one.Key), $"it cannot send to the alert target {one.Key}: {one.Value.Error}")
                with { Command = $"s3d admin alert test --name {one.Key}" };
 
     /// <summary>Another node watches now.</summary>
@@ -40,7 +42,7 @@ internal sealed partial class AlertSender(NodeProblems problems, AlertChannel ch
 
     /// <param name="status">For the messages.</param>
     /// <param name="seen">Its problems.</param>
-    /// <param name="mayBeCopy">True while the store may be a test copy, whose heartbeat would hide the death of the original.</param>
+    /// <param name="mayBeCopy">True if the store may be a test copy, whose heartbeat would hide the death of the real one.</param>
     /// <param name="cancel">Ends when the node stops.</param>
     public Task SendAsync(ClusterStatus status, Observation seen, bool mayBeCopy, CancellationToken cancel)
     {
@@ -72,11 +74,13 @@ internal sealed partial class AlertSender(NodeProblems problems, AlertChannel ch
 
     // The watch has a round every three pauses or sooner, so this sends one a minute.
     private Task BeatAsync(AlertTargetRow target, ClusterStatus status, bool isSilent, CancellationToken cancel)
-        => isSilent || (_attempts.TryGetValue(target.Connection.Name, out Attempt? last) && time.GetElapsedTime(last.At) < 5 * pause)
+        => isSilent
+            || (_attempts.TryGetValue(target.Connection.Name, out Attempt? last) && time.GetElapsedTime(last.At) < 5 * pause)
             ? Task.CompletedTask
             : TryAsync(target, null, AlertMessage.Notice(status, "Heartbeat", ""), cancel);
 
-    private async Task<bool> TryAsync(AlertTargetRow target, TargetRow? eventTarget, AlertMessage message, CancellationToken cancel)
+    private async Task<bool> TryAsync(
+        AlertTargetRow target, TargetRow? eventTarget, AlertMessage message, CancellationToken cancel)
     {
         string name = target.Connection.Name;
         Attempt? last = _attempts.GetValueOrDefault(name);

@@ -65,7 +65,8 @@ internal static class AlertText
 
     private static IEnumerable<string> Open(AlertedProblem[] same) =>
     [
-        .. Listed(same, one => $"{one.Subject}: {one.Message} ({one.Code}, {one.Severity}, since {TimeText.FormatMinute(one.Since)})"),
+        .. Listed(
+            same, one => $"{one.Subject}: {one.Message} ({one.Code}, {one.Severity}, since {TimeText.FormatMinute(one.Since)})"),
         .. same[0].Effects.Take(EffectsMax).Select(effect => $"- {effect}"),
         $"What to do: {same[0].Advice}",
         .. same.Select(one => $"Next command: {one.Command}").Distinct().Take(SameKindMax),
@@ -76,7 +77,8 @@ internal static class AlertText
         + $"({one.Code}, since {TimeText.FormatMinute(one.Since)}). It was: {one.Message}";
 
     private static IEnumerable<string> Listed(AlertedProblem[] same, Func<AlertedProblem, string> line)
-        => same.Take(SameKindMax).Select(line).Concat(same.Length > SameKindMax ? [$"And {same.Length - SameKindMax} more."] : []);
+        => same.Take(SameKindMax).Select(line)
+            .Concat(same.Length > SameKindMax ? [$"And {same.Length - SameKindMax} more."] : []);
 
     private static string ManualPath(ProblemKind kind)
         => kind.Guide.StartsWith("../", StringComparison.Ordinal) ? kind.Guide[3..] : $"guides/{kind.Guide}";

@@ -77,7 +77,8 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
         protected override SslClientAuthenticationOptions GetSslClientAuthenticationOptions(
             string host, RemoteCertificateValidationCallback remoteCertificateValidationCallback)
         {
-            SslClientAuthenticationOptions options = base.GetSslClientAuthenticationOptions(host, remoteCertificateValidationCallback);
+            SslClientAuthenticationOptions options =
+                base.GetSslClientAuthenticationOptions(host, remoteCertificateValidationCallback);
             options.CertificateChainPolicy = trust;
             return options;
         }

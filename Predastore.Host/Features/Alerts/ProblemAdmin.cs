@@ -15,8 +15,11 @@ internal sealed partial class ProblemAdmin(NodeContext context, Func<ulong> newI
 
     private readonly NodeProblems _problems = context.Node.Problems;
 
-    public IEnumerable<AdminAction> Actions()
-        => [ProblemActions.List.By(ListAsync), ProblemActions.Acknowledge.By(AcknowledgeAsync), ProblemActions.History.By(HistoryAsync)];
+    public IEnumerable<AdminAction> Actions() =>
+    [
+        ProblemActions.List.By(ListAsync), ProblemActions.Acknowledge.By(AcknowledgeAsync),
+        ProblemActions.History.By(HistoryAsync),
+    ];
 
     private async Task<OpenProblems> ListAsync(CancellationToken cancel)
     {
@@ -29,7 +32,7 @@ internal sealed partial class ProblemAdmin(NodeContext context, Func<ulong> newI
         if (asked.Seconds is not { } seconds || seconds < 0 || seconds > AcknowledgedMax.TotalSeconds)
             throw new AdminException(AdminFault.Invalid, "A problem can be acknowledged for up to 365 days. 0 takes that back.");
         if (asked.Code == ProblemKinds.RewindUnlocking.Code)
-            throw new AdminException(AdminFault.Refused, "That problem cannot be acknowledged, because it may reveal a stolen key.");
+            throw new AdminException(AdminFault.Refused, "It cannot be acknowledged, because it may reveal a stolen key.");
         if (!_problems.IsShared)
             throw new AdminException(AdminFault.Refused, "That needs feature level 6. Run 's3d admin upgrade finish'.");
         ClusterStatus status = await context.Status.GetAsync(cancel);

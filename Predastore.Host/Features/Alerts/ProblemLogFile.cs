@@ -63,7 +63,8 @@ internal sealed partial class ProblemLogFile(NodeProblems problems, string folde
             LogDamaged(log, _path);
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The problem log stays in memory, because {File} cannot be used: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Information, Message = "The problem log stays in memory, because {File} cannot be used: {Reason}")]
     private static partial void LogFailed(ILogger log, string file, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The problem log {File} is damaged, and will be replaced")]

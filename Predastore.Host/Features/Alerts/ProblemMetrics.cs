@@ -13,7 +13,7 @@ internal static class ProblemMetrics
     {
         meter.CreateObservableGauge(
             "predastore.health",
-            () => last() is { } now ? [new Measurement<int>(ClusterHealth.Words.TakeWhile(word => word != now.Health).Count())] : None,
+            () => last() is { } now ? [new Measurement<int>(ClusterHealth.Rank(now.Health))] : None,
             null, "The health of the cluster: 0 ok, 1 warning, 2 degraded, 3 critical, 4 down.");
         meter.CreateObservableGauge(
             "predastore.problems", () => last() is { } now ? Counts(now.Seen) : None, null,

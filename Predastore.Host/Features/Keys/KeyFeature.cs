@@ -19,7 +19,8 @@ internal sealed class KeyFeature(NodeContext context) : NodeFeature
     private volatile S3Endpoint? _gateway;
 
     public override IEnumerable<Problem> Problems()
-        => ProblemKinds.KeyMissing.OfThisNode(_watch.Warnings()).Concat(ProblemKinds.VaultFails.OfThisNode([_gateway?.VaultTrouble]));
+        => ProblemKinds.KeyMissing.OfThisNode(_watch.Warnings())
+            .Concat(ProblemKinds.VaultFails.OfThisNode([_gateway?.VaultTrouble]));
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway)
         => context.Plan.Settings.Has(NodeSetting.Vault) ? gateway with { Vault = VaultOf(context.Plan.Settings) } : gateway;

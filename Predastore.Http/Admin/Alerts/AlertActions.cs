@@ -40,7 +40,8 @@ public static class AlertActions
         Examples =
         [
             "alert add --name chat --kind chat --address-file slack-url.txt",
-            "alert add --name ops --kind mail --address smtp://mail.example.com:587 --user s3 --secret-file pw --to ops@example.com",
+            "alert add --name ops --kind mail --address smtp://mail.example.com:587 --user s3 --secret-file pw "
+                + "--to ops@example.com",
         ],
     };
 

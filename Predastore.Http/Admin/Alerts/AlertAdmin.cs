@@ -30,8 +30,9 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
         AlertActions.Test.By(TestAsync),
     ];
 
-    private static AlertTargetRow Find(AlertTargets all, string? name) => all.Targets.FirstOrDefault(one => one.Connection.Name == name)
-        ?? throw new AdminException(AdminFault.NotFound, $"There is no alert target {name}. 's3d admin alert list' shows them.");
+    private static AlertTargetRow Find(AlertTargets all, string? name)
+        => all.Targets.FirstOrDefault(one => one.Connection.Name == name)
+            ?? throw new AdminException(AdminFault.NotFound, $"There is no alert target {name}. 's3d admin alert list' shows them.");
 
     private async Task<AlertResult> AddAsync(AlertTargetChange asked, AdminCaller caller, CancellationToken cancel)
     {
@@ -39,7 +40,8 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
         if (asked.AddressFromFile is not null && given.Address is not null)
             throw new AdminException(AdminFault.Invalid, "Give either --address or --address-file.");
         AlertTargetRow target = AlertTargetRows.Read(
-            given with { Address = given.Address ?? asked.AddressFromFile }, gate.Masters, gate.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            given with { Address = given.Address ?? asked.AddressFromFile }, gate.Masters,
+            gate.Time.GetUtcNow().ToUnixTimeMilliseconds());
         string name = target.Connection.Name;
         AlertTargetRow? before = (await ReadAsync(cancel)).Targets.FirstOrDefault(one => one.Connection.Name == name);
 

@@ -25,14 +25,16 @@ public static partial class AlertTargetRows
         string severity = target.Severity ?? Severity.Notice;
         Require(Severity.Words.Contains(severity), $"The severity must be one of {string.Join(", ", Severity.Words)}.");
         Require(kind != AlertKind.AlertHeartbeat || target.Severity is null, "A heartbeat has no severity.");
-        Require(kind == AlertKind.AlertMail || target is { To: null or [], From: null }, "Only mail has a sender and recipients.");
+        Require(kind == AlertKind.AlertMail || target is { To: null or [], From: null },
+            "Only mail has a sender and recipients.");
         Require(kind == AlertKind.AlertWebhook || target.SigningKey is null, "Only a webhook has a signing key.");
         Require(
             kind == AlertKind.AlertEvents
                 ? target is { EventTarget.Length: > 0, Address: null, User: null, Secret: null, Ca: null }
                 : target is { EventTarget: null, Address: not null },
             "The kind events needs --event-target, and no address, user, secret or CA. The other kinds need an address instead.");
-        var row = new AlertTargetRow { Kind = kind, Severity = severity, EventTarget = target.EventTarget ?? "", CreatedMs = nowMs };
+        AlertTargetRow row = new() { Kind = kind, Severity = severity, CreatedMs = nowMs };
+        row.EventTarget = target.EventTarget ?? "";
         if (kind == AlertKind.AlertMail)
             ReadMailboxes(target, row);
         row.Connection = Connection(target, kind, masters);
@@ -62,7 +64,8 @@ public static partial class AlertTargetRows
 
     private static void ReadMailboxes(AlertTarget target, AlertTargetRow row)
     {
-        Require(target.To is { Count: > 0 and <= RecipientsMax }, $"Mail needs 1 to {RecipientsMax} recipients: add --to ADDRESS.");
+        Require(target.To is { Count: > 0 and <= RecipientsMax },
+            $"Mail needs 1 to {RecipientsMax} recipients: add --to ADDRESS.");
         Require(target.Secret is null || target.User is not null, "The secret of a mail server is a password, and needs a user.");
         foreach (string? mailbox in target.To.Append(target.From ?? target.To[0]))
         {

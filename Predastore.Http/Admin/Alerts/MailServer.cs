@@ -24,7 +24,8 @@ public sealed record MailServer(string Host, int Port, bool BeginsWithTls, strin
         {
             Uri server = TargetAddress.Parse(TargetKind.Webhook, $"https://{place}").Servers[0];
             bool hasPort = place.LastIndexOf(':') > place.LastIndexOf(']') && !place.EndsWith(':');
-            return new(server.IdnHost, hasPort ? server.Port : scheme == "smtps" ? 465 : 25, scheme == "smtps", $"https://{place}");
+            return new(
+                server.IdnHost, hasPort ? server.Port : scheme == "smtps" ? 465 : 25, scheme == "smtps", $"https://{place}");
         }
         catch (AdminException)
         {

@@ -156,7 +156,8 @@ public static class AvailabilityProblems
             : damage.LostInHistory == count ? $" Only the rewind history has {Plural.Word(count, "it", "them")}."
             : $" Only the rewind history has {damage.LostInHistory} of them.";
         yield return ObjectsLost.Of(
-            OfObjects, $"{Plural.Count(count, "object is", "objects are")} lost, because too few shards are intact{which}.{history}");
+            OfObjects,
+            $"{Plural.Count(count, "object is", "objects are")} lost, because too few shards are intact{which}.{history}");
     }
 
     private static int ShardsOffline(ClusterStatus status)

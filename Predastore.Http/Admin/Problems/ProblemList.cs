@@ -47,8 +47,9 @@ public static class ProblemList
         => problems.OrderByDescending(one => Severity.Rank(one.Severity)).ThenBy(one => one.Cause is not null);
 
     /// <summary>The problems that one problem explains, also through others.</summary>
-    public static IEnumerable<Problem> EffectsOf(Problem cause, IEnumerable<Problem> all) => all.Where(one => one.Cause is not null
-        && (one.Cause == cause.Code || ProblemKinds.Of(one.Code).Causes.Any(kind => kind.Code == cause.Code)));
+    public static IEnumerable<Problem> EffectsOf(Problem cause, IEnumerable<Problem> all)
+        => all.Where(one => one.Cause is not null
+            && (one.Cause == cause.Code || ProblemKinds.Of(one.Code).Causes.Any(kind => kind.Code == cause.Code)));
 
     // It usually warns about its failing jobs itself, and then the job is not named twice.
     private static IEnumerable<Problem> OfOlderVersion(ClusterStatus status)

@@ -83,7 +83,8 @@ public sealed class AlertPlanSpecs
     public void Acknowledgement_should_hold_until_it_expires_or_the_problem_gets_worse()
     {
         _bench.See(70, Full);
-        _bench.Log = _bench.Log.Change(_ => true, one => one.Acknowledgement = new() { UntilMs = Start + (2000L * Day), Severity = Full.Severity });
+        _bench.Log = _bench.Log.Change(
+            _ => true, one => one.Acknowledgement = new() { UntilMs = Start + (2000L * Day), Severity = Full.Severity });
         _bench.See(2 * Day, Full);
         _bench.Log = _bench.Log.Change(_ => true, one => one.Acknowledgement.UntilMs = long.MaxValue);
         _bench.See(10, Full with { Severity = Severity.Critical });

@@ -15,7 +15,8 @@ public sealed class ProblemLogSpecs
             (ProblemLog a, ProblemLog b, ProblemLog c) = (Draw(random), Draw(random), Draw(random));
             ProblemLog all = ProblemLogs.Merge(ProblemLogs.Merge(a, b), c);
 
-            Assert.True(ProblemLogFormat.Write(all).SequenceEqual(ProblemLogFormat.Write(ProblemLogs.Merge(b, ProblemLogs.Merge(c, a)))), $"seed {seed}");
+            Assert.True(ProblemLogFormat.Write(all)
+                .SequenceEqual(ProblemLogFormat.Write(ProblemLogs.Merge(b, ProblemLogs.Merge(c, a)))), $"seed {seed}");
             Assert.Equal(all, ProblemLogs.Merge(a, all));
         }
     }
@@ -42,7 +43,8 @@ public sealed class ProblemLogSpecs
         var bench = new WatchBench { Log = new() { TargetsRevision = 2 } };
         bench.Log.Targets = new() { Targets = { bench.Target } };
         bench.See(70, new Actors.Problems.Problem("disk-full", "warning", "h:/a", "m", "c") { Node = 3 });
-        bench.Log = bench.Log.Change(_ => true, one => one.Acknowledgement = new() { Revision = 1, UntilMs = 5, Severity = "warning" });
+        bench.Log =
+            bench.Log.Change(_ => true, one => one.Acknowledgement = new() { Revision = 1, UntilMs = 5, Severity = "warning" });
         bench.See(40);
 
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
@@ -64,13 +66,15 @@ public sealed class ProblemLogSpecs
 
         Assert.Equal(ProblemLogs.OpenMax + ProblemLogs.BriefMax + 1, bench.Log.Episodes.Count);
         Assert.Contains(bench.Log.Episodes, one => one.Subject == Full.Subject);
-        Assert.All(bench.Log.Pruned(bench.NowMs + (long)ProblemLogs.KeptFor.TotalMilliseconds).Episodes, one => Assert.True(one.IsOpen));
+        Assert.All(
+            bench.Log.Pruned(bench.NowMs + (long)ProblemLogs.KeptFor.TotalMilliseconds).Episodes, one => Assert.True(one.IsOpen));
     }
 
     private static ProblemLog Draw(Random random) => new()
     {
         TargetsRevision = (ulong)random.Next(2),
-        Targets = random.Next(3) == 0 ? null : new() { Targets = { new Actors.Metadata.AlertTargetRow { Connection = new(), CreatedMs = random.Next(3) } } },
+        Targets = random.Next(3) == 0 ? null
+            : new() { Targets = { new Actors.Metadata.AlertTargetRow { Connection = new(), CreatedMs = random.Next(3) } } },
         Episodes =
         {
             from id in Enumerable.Range(1, 4)
@@ -82,11 +86,12 @@ public sealed class ProblemLogSpecs
                 IsDue = random.Next(2) == 0,
                 IsDuplicate = random.Next(4) == 0,
                 Text = new() { Revision = (uint)random.Next(2), Message = $"{random.Next(3)}" },
-                Acknowledgement = random.Next(2) == 0 ? null : new() { Revision = (uint)random.Next(2), UntilMs = random.Next(3) },
+                Acknowledgement = random.Next(2) == 0 ? null
+                    : new() { Revision = (uint)random.Next(2), UntilMs = random.Next(3) },
                 Sent =
                 {
-                    "ab".Where(_ => random.Next(2) == 0)
-                        .Select(name => new SentAlert { Target = $"{name}", Count = (uint)random.Next(2), AtMs = random.Next(3) }),
+                    "ab".Where(_ => random.Next(2) == 0).Select(
+                        name => new SentAlert { Target = $"{name}", Count = (uint)random.Next(2), AtMs = random.Next(3) }),
                 },
             },
         },

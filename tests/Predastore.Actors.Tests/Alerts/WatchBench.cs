@@ -21,7 +21,8 @@ internal sealed class WatchBench
 
     public long NowMs { get; set; } = Start;
 
-    public AlertTargetRow Target { get; set; } = new() { Connection = new() { Name = "ops" }, Severity = Severity.Notice, CreatedMs = Start };
+    public AlertTargetRow Target { get; set; } =
+        new() { Connection = new() { Name = "ops" }, Severity = Severity.Notice, CreatedMs = Start };
 
     public bool IsReachable { get; set; } = true;
 
@@ -41,7 +42,8 @@ internal sealed class WatchBench
             Log = _tracker.Observe(Log, seen, TimeSpan.FromSeconds(10), NowMs);
             if (!IsReachable || AlertPlan.For(Target, Log, seen, NowMs) is not [_, ..] items)
                 continue;
-            Messages.Add($"{(NowMs - Start) / 1000} {string.Join(", ", items.Select(item => $"{item.Reason} {item.Problem.Subject}"))}");
+            Messages.Add(
+                $"{(NowMs - Start) / 1000} {string.Join(", ", items.Select(item => $"{item.Reason} {item.Problem.Subject}"))}");
             Log = AlertPlan.Sent(Log, Target, items, NowMs);
         }
     }

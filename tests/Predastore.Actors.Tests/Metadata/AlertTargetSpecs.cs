@@ -36,7 +36,8 @@ public sealed class AlertTargetSpecs : IDisposable
         Assert.Equal(ResultCode.ResultOk, Run(remove));
 
         Assert.True(KeyWrap.TryKeyIdOf(secret.Span, out ulong id));
-        var former = new MasterKeyRow { Id = 1, SecretsId = id, Fingerprint = _bench.Ask(new() { GetCluster = new() }).Cluster.KeyFingerprint };
+        ClusterRow cluster = _bench.Ask(new() { GetCluster = new() }).Cluster;
+        var former = new MasterKeyRow { Id = 1, SecretsId = id, Fingerprint = cluster.KeyFingerprint };
         _bench.Must(new() { UseMasterKey = new() { Current = former, Next = new() { Fingerprint = Bench.Bytes("next") } } });
         WrappedSecret found = Assert.Single(_bench.Ask(new Query { WalkWrapped = new() }).Wrapped);
         found.Renewed = Bench.Bytes("renewed");

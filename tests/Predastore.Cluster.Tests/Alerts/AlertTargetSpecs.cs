@@ -45,16 +45,19 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
 
     [Fact]
     public Task Targets_should_keep_their_secrets_through_a_key_rotation_and_outlast_their_own_failure()
-        => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = "predastore.alert-delay = 6s", LogLevel = "Debug" }, output, async hosts =>
+        => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = Pager.Hocon, LogLevel = "Debug" }, output, async hosts =>
         {
             await using AlertHook hook = await AlertHook.StartAsync(hosts.Network.Host(254));
             Administrator admin = hosts.Admin;
             await admin.AdminAsync("events", "set", "--name", "bus", "--kind", "webhook", "--address", $"{hook.Url}/bus");
             await admin.AdminAsync("alert", "add", "--name", "chat", "--kind", "chat", "--address", hook.Url + SecretPath);
             await admin.AdminAsync("alert", "add", "--name", "bus", "--kind", "events", "--event-target", "bus", "--skip-test");
-            await admin.AdminAsync("alert", "add", "--name", "alive", "--kind", "heartbeat", "--address", $"{hook.Url}/ping?up=1");
-            Assert.Contains("Remove the alert target bus", (await admin.TryAdminAsync("events", "remove", "--name", "bus")).Error);
-            await hosts.AdminAsync(1, "master-key", "rotate", "--save-to", hosts.PathOf("new.key"), "--data-dir", hosts.Files.Drive(1));
+            await admin.AdminAsync(
+                "alert", "add", "--name", "alive", "--kind", "heartbeat", "--address", $"{hook.Url}/ping?up=1");
+            Assert.Contains(
+                "Remove the alert target bus", (await admin.TryAdminAsync("events", "remove", "--name", "bus")).Error);
+            await hosts.AdminAsync(
+                1, "master-key", "rotate", "--save-to", hosts.PathOf("new.key"), "--data-dir", hosts.Files.Drive(1));
 
             hook.FailingPath = SecretPath;
             await hosts.KillAsync(3);
@@ -69,7 +72,8 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
             await hosts.UntilAsync(() => Chat().Length == 2, "the message that the chat has missed");
             Assert.StartsWith("Resolved: A host does not respond\n```\n", Chat()[1]);
             Assert.True(hook.Of("GET /ping?up=1").Length > 1);
-            PastProblem past = Assert.Single((await admin.CallAsync(ProblemActions.History, new())).Problems, one => one.Ended is not null);
+            PastProblem past =
+                Assert.Single((await admin.CallAsync(ProblemActions.History, new())).Problems, one => one.Ended is not null);
             Assert.Equal(("host-offline", hosts.Address(3)), (past.Problem.Code, past.Problem.Subject));
 
             AlertTargetList listed = await admin.CallAsync(AlertActions.List, new());
@@ -78,7 +82,7 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
             Assert.Contains("AddAlertTarget", audit);
             Assert.DoesNotContain("the-secret", audit);
             await admin.AdminAsync("alert", "remove", "--name", "chat");
-            Assert.Contains($"was removed by", Chat()[2]);
+            Assert.Contains("was removed by", Chat()[2]);
             await hosts.KillAllAsync();
             Assert.DoesNotContain(
                 Directory.GetFiles(hosts.PathOf(""), "*", SearchOption.AllDirectories),
@@ -87,6 +91,7 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
             string[] Chat() => [.. hook.Of($"POST {SecretPath}").Select(one => (string)one!["text"]!)];
 
             string[] Events(string request)
-                => [.. hook.Of(request).SelectMany(one => one!["problems"] as JsonArray ?? []).Select(one => (string)one!["event"]!)];
+                => [.. hook.Of(request).SelectMany(one => one!["problems"] as JsonArray ?? [])
+                    .Select(one => (string)one!["event"]!)];
         });
 }

@@ -29,9 +29,15 @@ internal sealed class MailBox(string host) : IAsyncDisposable
     {
         using var ca = DevelopmentCa.Create("mail of the tests");
         IssuedCertificate issued = ca.IssueNode(1, [host]);
-        foreach ((string name, string text) in (ValueTuple<string, string>[])
-            [("ca.pem", ca.CertificatePem), ("cert.pem", issued.CertificatePem), ("key.pem", issued.KeyPem), ("password", Password),
-                ("users", $"s3:{Password}")])
+        Dictionary<string, string> files = new()
+        {
+            ["ca.pem"] = ca.CertificatePem,
+            ["cert.pem"] = issued.CertificatePem,
+            ["key.pem"] = issued.KeyPem,
+            ["password"] = Password,
+            ["users"] = $"s3:{Password}",
+        };
+        foreach ((string name, string text) in files)
             await File.WriteAllTextAsync(Path.Combine(_process.Folder, name), text);
         _scheme = tls == "--smtp-require-tls" ? "smtps" : "smtp";
         string[] security = tls is null

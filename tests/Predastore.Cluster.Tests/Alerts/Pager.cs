@@ -57,7 +57,8 @@ internal sealed class Pager(ServerHosts hosts, AlertHook hook, MailBox mail, ITe
     public async Task RequireQuietAsync()
     {
         await Poll.UntilAsync(
-            async () => (await hosts.Admin.CallAsync(ProblemActions.History, new(All: true))).Problems.All(one => one.Ended is not null),
+            async () => (await hosts.Admin.CallAsync(ProblemActions.History, new(All: true)))
+                .Problems.All(one => one.Ended is not null),
             ServerHosts.Limit, () => $"the end of all problems{hosts.Tails}", TimeSpan.FromSeconds(1));
         Assert.True(Messages.Length == _read, $"more messages: {string.Join('\n', Messages.Skip(_read))}");
         Assert.Equal(_read, (await mail.ReadAsync()).Length);
@@ -77,7 +78,8 @@ internal sealed class Pager(ServerHosts hosts, AlertHook hook, MailBox mail, ITe
         await hosts.UntilAsync(() => Messages.Length > _read, $"the message that {code} has {change}");
         JsonNode message = Messages[_read++];
         Assert.True(
-            message["problems"]!.AsArray().All(one => ((string)one!["event"]!, (string)one["code"]!) == (change, code)), $"{message}");
+            message["problems"]!.AsArray().All(one => ((string)one!["event"]!, (string)one["code"]!) == (change, code)),
+                $"{message}");
         await Wait.UntilAsync(async () => (await mail.ReadAsync()).Length >= _read, ServerHosts.Limit, "the same by mail");
         JsonNode letter = (await mail.ReadAsync())[_read - 1];
         Assert.Contains((string)message["title"]!, (string)letter["Subject"]!);

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Amazon.S3;
+using Predastore.Actors.Problems;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
 using Xunit.Abstractions;
@@ -56,7 +57,8 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=CA of the drill", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        using X509Certificate2 ca = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-1), DateTimeOffset.UtcNow.AddYears(1));
+        using X509Certificate2 ca =
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-1), DateTimeOffset.UtcNow.AddYears(1));
         await File.WriteAllTextAsync(Hosts.CaFile, ca.ExportCertificatePem());
         Administrator.Replace(_server["private.key"], System.Text.Encoding.ASCII.GetBytes(key.ExportPkcs8PrivateKeyPem()));
         DateTimeOffset ends = Issue(file, daysLeft: 2);
@@ -73,9 +75,9 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
 
         string message = await pager.StartedAsync("certificate-expiring", file);
         string metrics = await Hosts.MetricsAsync();
-        Assert.Matches($$"""predastore_certificate_expiry_timestamp_seconds\{[^}]*use="s3"[^}]*\} {{ends.ToUnixTimeSeconds()}}""", metrics);
+        Assert.Matches($$"""expiry_timestamp_seconds\{[^}]*use="s3"[^}]*\} {{ends.ToUnixTimeSeconds()}}""", metrics);
         Assert.Matches("""predastore_problem_alerting\{[^}]*code="certificate-expiring"[^}]*\} 1""", metrics);
-        Assert.All(Actors.Problems.ProblemKinds.All, kind => Assert.Matches($$"""predastore_problems\{[^}]*code="{{kind.Code}}""", metrics));
+        Assert.All(ProblemKinds.All, kind => Assert.Matches($$"""predastore_problems\{[^}]*code="{{kind.Code}}""", metrics));
         Assert.Equal(ends, (await Hosts.StatusAsync()).Nodes[0].CertificateEnds);
         Issue(Regex.Match(message, @"replace (\S+)\. ").Groups[1].Value, daysLeft: 80);
         await pager.EndedAsync("certificate-expiring");
@@ -99,7 +101,8 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
         Pager pager = await StartAsync(_server["data"]);
         await UploadAsync("saved");
         string repository = Directory.CreateDirectory(_server["backups"]).FullName;
-        await Hosts.Admin.AdminAsync("backup", "schedule", "--repository", repository, "--every", "1m", "--data-dir", _server["data"]);
+        await Hosts.Admin.AdminAsync(
+            "backup", "schedule", "--repository", repository, "--every", "1m", "--data-dir", _server["data"]);
         await _server.WaitForAsync("admin backup status", "last good backup");
         Directory.Move(repository, _server["unplugged"]);
 
@@ -155,6 +158,7 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
     private async Task UploadAsync(string key)
     {
         using AmazonS3Client s3 = _server.Client();
-        await s3.PutObjectAsync(new() { BucketName = Bucket, Key = key, InputStream = new MemoryStream(RandomNumberGenerator.GetBytes(300_000)) });
+        await s3.PutObjectAsync(
+            new() { BucketName = Bucket, Key = key, InputStream = new MemoryStream(RandomNumberGenerator.GetBytes(300_000)) });
     }
 }

@@ -55,13 +55,15 @@ public sealed class AlertTargetRowsSpecs : IDisposable
     [Fact]
     public void Any_address_should_be_read_or_refused()
     {
-        string[] pieces = ["smtp://", "smtps://", "https://", "a", ":", "25", "[", "]", "::1", "/", "?", "@", "é", " ", "%", "99999", ","];
+        string[] pieces =
+            ["smtp://", "smtps://", "https://", "a", ":", "25", "[", "]", "::1", "/", "?", "@", "é", " ", "%", "99999", ","];
         int accepted = 0;
         for (int seed = 0; seed < 2000; seed++)
         {
             var random = new Random(seed);
             string address = pieces[seed % 3] + string.Concat(random.GetItems(pieces, random.Next(5)));
-            Exception? error = Record.Exception(() => AlertTargetRows.Read((seed % 3 == 2 ? Chat : Mail) with { Address = address }, _masters, 0));
+            Exception? error = Record.Exception(
+                () => AlertTargetRows.Read((seed % 3 == 2 ? Chat : Mail) with { Address = address }, _masters, 0));
             Assert.True(error is null or AdminException, $"{address}: {error}");
             accepted += error is null ? 1 : 0;
         }
@@ -76,7 +78,8 @@ public sealed class AlertTargetRowsSpecs : IDisposable
 
         Assert.Equal("https://chat.example.com", AlertTargetRows.Show(row).Address);
         Assert.True(AlertTargetRows.AreAlike(row, AlertTargetRows.Read(Chat, _masters, 2), _masters));
-        Assert.False(AlertTargetRows.AreAlike(row, AlertTargetRows.Read(Chat with { Address = Chat.Address + "2" }, _masters, 1), _masters));
+        Assert.False(AlertTargetRows.AreAlike(
+            row, AlertTargetRows.Read(Chat with { Address = Chat.Address + "2" }, _masters, 1), _masters));
     }
 
     public void Dispose() => _masters.Dispose();

@@ -64,7 +64,8 @@ internal sealed class AdminReference
 
         """;
 
-    private readonly SourceComments _comments = new("Predastore.Http/Admin", "Predastore.Actors/Maintenance", "Predastore.Actors/Problems");
+    private readonly SourceComments _comments =
+        new("Predastore.Http/Admin", "Predastore.Actors/Maintenance", "Predastore.Actors/Problems");
     private readonly List<JsonTypeInfo> _types = [];
 
     public string Write()

@@ -17,14 +17,16 @@ public sealed class ProblemReferenceSpecs
 
     [Fact]
     public void Every_problem_should_have_a_troubleshooting_entry()
-        => Compare("docs/guides/troubleshooting.md", PageMarker, "\n" + string.Join('\n', ProblemKinds.All.Select(EntryOf).Order()));
+        => Compare(
+            "docs/guides/troubleshooting.md", PageMarker, "\n" + string.Join('\n', ProblemKinds.All.Select(EntryOf).Order()));
 
     [Fact]
     public void Codes_should_never_change_or_disappear()
     {
         string[] codes = [.. ProblemKinds.All.Select(kind => kind.Code)];
 
-        Assert.Empty(File.ReadAllLines(Path.Combine(Checkout.Root, "tests/Predastore.Host.Tests/golden/problem-codes.txt")).Except(codes));
+        Assert.Empty(
+            File.ReadAllLines(Path.Combine(Checkout.Root, "tests/Predastore.Host.Tests/golden/problem-codes.txt")).Except(codes));
         Assert.Distinct(codes);
         Assert.Distinct(ProblemKinds.All.Select(kind => kind.AlertName));
         Assert.All(codes, code => Assert.Matches(@"\A[a-z]+(-[a-z]+)*\z", code));
@@ -55,9 +57,10 @@ public sealed class ProblemReferenceSpecs
     {
         bool pages = kind == ProblemKinds.RewindUnlocking
             || (Severity.Rank(kind.Severity) >= Severity.Rank(Severity.Degraded) && kind.Delay <= TimeSpan.FromMinutes(1));
+        string series = $"predastore_problem_alerting{{code=\"{kind.Code}\"}}";
         return $$$"""
                   - alert: {{{kind.AlertName}}}
-                    expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="{{{kind.Code}}}"}[2m])) == 1
+                    expr: max by (job, code, subject) (max_over_time({{{series}}}[2m])) == 1
                     labels:
                       severity: {{{(pages ? "critical" : "warning")}}}
                     annotations:

@@ -105,7 +105,8 @@ public sealed class HealthReasonsSpecs : ThreeNodeStatus
     [Fact]
     public void Problems_of_a_node_should_keep_their_codes_and_get_its_name()
     {
-        Reports[2].Problems.Add(new ProblemReport { Code = "later", Severity = "worse", Subject = "/a", Message = "x", IsOfNode = true });
+        Reports[2].Problems.Add(
+            new ProblemReport { Code = "later", Severity = "worse", Subject = "/a", Message = "x", IsOfNode = true });
         Reports[2].Problems.Add(new ProblemReport { Code = "events-wait", Severity = "notice", Subject = "b", Message = "y" });
         Reports[2].Warnings.Add("x");
         Reports[3].Warnings.Add("z");

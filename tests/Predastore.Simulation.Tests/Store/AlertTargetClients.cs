@@ -12,8 +12,10 @@ internal sealed class AlertTargetClients
 
     public static async Task ToggleAlertsAsync(SimProcess gate)
     {
-        AlertTargets found = (await gate.Store.QueryAsync(new Query { ListAlertTargets = new() }, CancellationToken.None)).AlertTargets;
-        InvariantException.Check(found.Targets.Count == found.EventTargets.Count, "an alert target was read without its event target");
+        AlertTargets found = (await gate.Store.QueryAsync(new Query { ListAlertTargets = new() }, CancellationToken.None))
+            .AlertTargets;
+        InvariantException.Check(
+            found.Targets.Count == found.EventTargets.Count, "an alert target was read without its event target");
         ChangeAlertTarget change = found.Targets.Count > 0
             ? new() { Remove = Name }
             : new() { Put = new() { Connection = new() { Name = Name }, Kind = AlertKind.AlertEvents, EventTarget = Name } };

@@ -29,7 +29,8 @@ internal sealed partial class ClusterSimulation
             if (gate.Store.FeatureLevel >= Feature.AuthorizedCommands)
                 _ = GuardAsync(Task.WhenAll(RevokedCallers.ToggleAsync(gates[0]), RevokedCallers.WorkAsync(gate)));
             if (gate.Store.FeatureLevel >= Feature.Alerts && gates[0].Store.FeatureLevel >= Feature.Alerts)
-                _ = GuardAsync(Task.WhenAll(AlertTargetClients.ToggleAlertsAsync(gate), AlertTargetClients.ReplaceEventsAsync(gates[0])));
+                _ = GuardAsync(
+                    Task.WhenAll(AlertTargetClients.ToggleAlertsAsync(gate), AlertTargetClients.ReplaceEventsAsync(gates[0])));
             await Task.WhenAny(GuardAsync(MoveCursorAsync(gate, $"step {step}")), gate.Died.Task, Clock.DelayAsync(ClientMsMax));
         }
     }

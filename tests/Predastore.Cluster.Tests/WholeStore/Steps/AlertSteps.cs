@@ -42,7 +42,8 @@ internal static class AlertSteps
         JsonNode? status = await run.Gateway.StatusAsync(host);
         string? severity = (string?)status?["problems"].Items().FirstOrDefault()?["severity"];
         await Finding.UnlessWithinAsync(0, "the problems do not explain the health", () => Task.FromResult(
-            status is null || (string?)status["health"] == (severity is null or "notice" ? "ok" : severity) ? null : $"{status}"));
+            status is null || (string?)status["health"] == (severity is null or "notice" ? "ok" : severity) ? null
+                : $"{status}"));
         return true;
     }
 }
