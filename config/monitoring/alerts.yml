@@ -245,6 +245,14 @@ groups:
           summary: "Copies of the metadata on the data disks are missing: {{ $labels.subject }}"
           description: "Bring offline disks back, or free some space. The nodes then write the copies. Next: s3d admin disk list"
 
+      - alert: PredastoreObjectsLost
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="objects-lost"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "Objects are lost: {{ $labels.subject }}"
+          description: "Restore them with 's3d admin damage restore --from REPOSITORY' or 's3d admin damage restore --from-replica'. If no copy exists, run 's3d admin damage give-up'. Next: s3d admin damage list --state lost"
+
       - alert: PredastoreDisksOffline
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disks-offline"}[2m])) == 1
         labels:
