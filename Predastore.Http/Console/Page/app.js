@@ -28,7 +28,7 @@ import { settingsView } from './settings/settings.js';
 import { signIn } from './signin.js';
 import { showUnfinished } from './transfers/panel.js';
 import { button } from './ui/controls.js';
-import { fill } from './ui/dom.js';
+import { el, fill } from './ui/dom.js';
 import { heading } from './ui/layout.js';
 import { clearErrors, problem } from './ui/messages.js';
 
@@ -78,6 +78,7 @@ await signIn(main);
 const start = await showMenu(main);
 showUnfinished();
 watchProblems();
+fill(main, el('p.starting', {}, 'Loading…'));
 addEventListener('hashchange', () => {
   document.querySelectorAll('dialog').forEach(dialog => dialog.close());
   clearErrors();

@@ -92,7 +92,7 @@ function show(cell, name, found) {
   const word = wordOf(found);
   const again = () => check(cell, { name, access: '', reasons: [] }, VERSIONS_UNASKED);
   fill(cell, button(badge(word, word === 'public' ? 'warn' : 'plain'), again,
-    { kind: 'named', title: 'Why?', ariaLabel: `Why ${name} is ${word}` }));
+    { kind: 'bare', title: 'Why?', ariaLabel: `Why ${name} is ${word}` }));
 }
 
 /** @type {(cell: HTMLElement, from: Exposure, versionsMax: number) => Promise<void>} */

@@ -47,8 +47,9 @@ function showWorst(status) {
     fill(banner);
     return;
   }
-  const [{ severity, message }] = open;
-  show(toneOf(severity), `${severity[0].toUpperCase()}${severity.slice(1)}:`, message,
+  const [{ severity, subject, message, node }] = open;
+  const where = node && !message.includes(subject) ? `, on ${subject}` : '';
+  show(toneOf(severity), `${severity[0].toUpperCase()}${severity.slice(1)}${where}:`, message,
     open.length > 1 ? `Show ${count(open.length, 'problem')}` : 'Show the problem');
 }
 

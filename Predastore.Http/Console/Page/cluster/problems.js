@@ -9,7 +9,7 @@ import { badge, card } from '../ui/layout.js';
 
 /**
  * @typedef {{ code: string, severity: string, subject: string, message: string, command?: string, advice?: string,
- *   cause?: ?string, since?: ?string, acknowledgedUntil?: ?string }} Problem
+ *   node?: ?number, cause?: ?string, since?: ?string, acknowledgedUntil?: ?string }} Problem
  */
 /** @typedef {{ health: string, warnings: string[], problems?: ?Problem[] }} Status */
 
@@ -60,8 +60,10 @@ export function headlineOf(status) {
   const worst = real.reduce((most, { severity }) => (rankOf(severity) > rankOf(most) ? severity : most), status.health);
   const known = real.filter(one => one.acknowledgedUntil).length;
   const [tone, title] = SEVERITIES[worst] ?? SEVERITIES.critical;
+  const effects = problemsOf(status).filter(one => one.cause).length;
   const about = worst === 'ok' ? 'All nodes and disks are online.'
-    : `It has ${count(real.length, 'problem')}${known > 0 ? `, ${known} acknowledged` : ''}.`;
+    : `It has ${count(real.length, 'problem')}${effects > 0 ? `, and ${count(effects, 'related one')}` : ''}.`
+      + (known > 0 ? ` Acknowledged: ${known}.` : '');
   return { tone, title, about };
 }
 
@@ -74,7 +76,7 @@ export function problemsCard(status, changed) {
 /** @type {(problem: Problem, changed: () => void) => HTMLElement} */
 function item(problem, changed) {
   const { severity, subject, message, advice, command, code, cause, since, acknowledgedUntil } = problem;
-  const details = [code, since && `since ${time(since)}`, cause && `follows from ${cause}`].filter(Boolean).join(' · ');
+  const details = [code, since && `since ${time(since)}`, cause && `part of ${cause}`].filter(Boolean).join(' · ');
   return el('li.stack.tight', {},
     el('div.row', {},
       badge(severity, toneOf(severity)), subject && el('strong', {}, subject), el('span.hint.grow', {}, details),
