@@ -49,7 +49,8 @@ public sealed class BackupRows(SnapshotFile snapshot)
     {
         Dictionary<ulong, BucketRow> buckets = snapshot.Values([KeySchema.BucketTable], BucketRow.Parser)
             .ToDictionary(bucket => bucket.Id, bucket => new BucketRow { Id = bucket.Id, Name = bucket.Name, Keys = { bucket.Keys } });
-        HashSet<ByteString> givenUp = [.. Table(KeySchema.HealTable, HealRow.Parser).Where(heal => heal.GivenUp).Select(heal => heal.DataId)];
+        HashSet<ByteString> givenUp =
+            [.. Table(KeySchema.HealTable, HealRow.Parser).Where(heal => heal.GivenUp).Select(heal => heal.DataId)];
         foreach (DataRow row in snapshot.Values([KeySchema.DataTable], DataRow.Parser))
         {
             if (row.Keys.FirstOrDefault(key => buckets.ContainsKey(key.BucketId)) is not { } key)

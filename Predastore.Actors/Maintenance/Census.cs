@@ -96,7 +96,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             _givenUp += page.DataRows.Count - expected.Length;
             _narrow += expected.Count(row => !row.Copies && row.Placement.Count < cluster.Geometry.Total);
             _crowded += expected.Count(row => cluster.Spread.IsCrowded(row.Placement));
-            var named = expected.SelectMany(row => row.Placement.Select((storageId, shard) => (Storage: storageId, Row: row, Shard: shard)));
+            var named = expected
+                .SelectMany(row => row.Placement.Select((storageId, shard) => (Storage: storageId, Row: row, Shard: shard)));
             foreach (var disk in named.GroupBy(item => item.Storage))
                 foreach (var batch in disk.Chunk(ProtocolLimits.BatchMax))
                     await LookUpAsync(disk.Key, [.. batch.Select(item => (item.Row, item.Shard))], cancel).ConfigureAwait(false);
@@ -156,7 +157,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             && there.Digest == Digests.ToNumber(row.Digests[shard].Span);
 
         // The index of a disk does not know what a scrub or a read has found in the shard.
-        if (right && !row.Missing.Contains((uint)shard) && _heals.GetValueOrDefault(row.DataId)?.Shards.Contains((uint)shard) == true)
+        if (right && !row.Missing.Contains((uint)shard)
+            && _heals.GetValueOrDefault(row.DataId)?.Shards.Contains((uint)shard) == true)
         {
             _wrong++;
             Tell(row, $"Shard {shard} of {Name(row)} on disk {storageId} could not be read, and is not healed.");

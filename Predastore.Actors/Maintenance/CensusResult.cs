@@ -30,7 +30,7 @@ public sealed record CensusResult
     /// <summary>Referenced shards that are not in the index of their disk.</summary>
     public required long Missing { get; init; }
 
-    /// <summary>Referenced shards that exist but do not match their record, or that a scrub or a read has found corrupted.</summary>
+    /// <summary>Referenced shards that exist but do not match their record, or that are known to be corrupted.</summary>
     public required long Wrong { get; init; }
 
     /// <summary>Referenced shards whose disk did not respond.</summary>

@@ -20,7 +20,8 @@ internal sealed class FragmentWalk(DataReader reader)
     public bool HasMore => _first < _count;
 
     /// <summary>The fragments that <see cref="TryReadAsync"/> reads next.</summary>
-    public IndexRange Next => new(_first, _first < _narrowUntil ? 1 : Math.Min(StepBytes / FragmentLayout.BodyBytesMax, _count - _first));
+    public IndexRange Next
+        => new(_first, _first < _narrowUntil ? 1 : Math.Min(StepBytes / FragmentLayout.BodyBytesMax, _count - _first));
 
     /// <summary>The next fragments of some shards, which the caller disposes. Null if the step has to be shorter.</summary>
     /// <exception cref="StoreException">Fewer than K shards can give a fragment.</exception>

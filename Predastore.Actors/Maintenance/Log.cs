@@ -98,6 +98,6 @@ internal static partial class Log
     public static partial void DataFound(ILogger log, string objectHash, string bucket);
 
     [LoggerMessage(28, LogLevel.Error,
-        "Object {Bucket}/{Key} is lost (version '{VersionId}', data {ObjectHash}). 's3d admin damage list' shows all lost objects")]
+        "Object {Bucket}/{Key} is lost (version '{VersionId}', data {ObjectHash}). 's3d admin damage list' shows all")]
     public static partial void ObjectLost(ILogger log, string bucket, string key, string versionId, string objectHash);
 }

@@ -17,14 +17,16 @@ internal sealed class LossCheck(MaintenanceParts parts, ILogger log)
     private readonly HedgeDelay _hedge = new(parts.Time);
 
     /// <summary>True for a disk that is offline for long, and that the operator has taken out of the ring.</summary>
-    public bool IsAbandoned(uint storageId) => !parts.Cluster.Require().Ring.Nodes.ContainsKey(storageId) && parts.IsLost(storageId);
+    public bool IsAbandoned(uint storageId)
+        => !parts.Cluster.Require().Ring.Nodes.ContainsKey(storageId) && parts.IsLost(storageId);
 
-    /// <summary>Reads a row as it stood at a log index, and records the verdict if it is news. False if there is none.</summary>
+    /// <summary>Reads the data of a turn, and records the verdict if it is news. False if there is none.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
-    public async Task<bool> RecordAsync(DataRow row, BucketRow bucket, ulong readIndex, bool wasLost, CancellationToken cancel)
+    public async Task<bool> RecordAsync(RowTurn turn, BucketRow bucket)
     {
+        (DataRow row, bool wasLost, CancellationToken cancel) = (turn.Row!, turn.IsLost, turn.Cancel);
         if (parts.Cluster.Require().FeatureLevel < Feature.Losses
-            || await ReadAsync(row, bucket, readIndex, IsAbandoned, cancel).ConfigureAwait(false) is not { } verdict)
+            || await ReadAsync(row, bucket, turn.ReadIndex, IsAbandoned, cancel).ConfigureAwait(false) is not { } verdict)
             return false;
         bool isLost = verdict.BadShards.Count > 0;
         if (isLost == wasLost)
@@ -71,8 +73,8 @@ internal sealed class LossCheck(MaintenanceParts parts, ILogger log)
         catch (StoreException error)
         {
             // If a disk was silent, the damaged places that the others have reported need not be those of the failed range.
-            verdict.BadShards.AddRange(
-                isWhollyBad.Where(shard => shard.Value || error.Failure == StoreFailure.Damaged).Select(shard => shard.Key).Order());
+            bool haveAllAnswered = error.Failure == StoreFailure.Damaged;
+            verdict.BadShards.AddRange(isWhollyBad.Where(one => one.Value || haveAllAnswered).Select(one => one.Key).Order());
             return verdict.BadShards.Count > row.ParityShards ? verdict : null;
         }
 

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
@@ -16,6 +17,9 @@ public enum LossFinding
 
     /// <summary>An offline disk may make it readable.</summary>
     NeedsOfflineDisk,
+
+    /// <summary>After a recovery, a missing shard lies on another disk than its record says.</summary>
+    Misplaced,
 
     /// <summary>It is gone, or a busy disk or a missing key leaves the question open.</summary>
     Unknown,
@@ -49,8 +53,12 @@ public sealed class LossInspector
         if (await _check.ReadAsync(row, bucket, found.ReadIndex, IsAbandoned, cancel).ConfigureAwait(false) is not { } verdict)
             return (row.Placement.Any(OfflineDisks.Contains) ? LossFinding.NeedsOfflineDisk : LossFinding.Unknown, null);
         if (verdict.BadShards.Count > 0)
-            return (LossFinding.Lost, verdict);
-        await _parts.ProposeAsync(new Command { ChangeLoss = new ChangeLoss { Verdict = verdict } }, cancel).ConfigureAwait(false);
+        {
+            bool isMisplaced = await IsMisplacedAsync(row, cancel).ConfigureAwait(false);
+            return isMisplaced ? (LossFinding.Misplaced, null) : (LossFinding.Lost, verdict);
+        }
+
+        await _parts.ProposeAsync(new Command { ChangeLoss = new() { Verdict = verdict } }, cancel).ConfigureAwait(false);
         return (LossFinding.Readable, null);
 
         bool IsAbandoned(uint disk)
@@ -78,5 +86,33 @@ public sealed class LossInspector
                 return error is ShardException { Error: ShardError.Busy };
             }
         }
+    }
+
+    // Recovered metadata names the places that shards had then, and MovedShards may need hours to reach this row.
+    private async Task<bool> IsMisplacedAsync(DataRow row, CancellationToken cancel)
+    {
+        ClusterView cluster = _parts.Cluster.Require();
+        if (!cluster.Holds.KeepsUnknownShards)
+            return false;
+        var hash = new ObjectHash(row.ObjectHash.Span);
+        ShardKey[] keys = [.. row.Placement.Select((_, shard) => new ShardKey(hash, (uint)shard))];
+        HashSet<uint> elsewhere = [], inPlace = [];
+        foreach (uint disk in cluster.NodesOfStorages().Keys.Except(OfflineDisks))
+        {
+            IReadOnlyList<ShardRow?> found;
+            try
+            {
+                found = await _parts.Shards.StatAsync(new StatShardsRequest(disk, keys), cancel).ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is ShardException or IOException)
+            {
+                throw new StoreException(StoreFailure.Unavailable, $"Disk {disk} failed: {error.Message}", error);
+            }
+
+            foreach (ShardRow shard in found.OfType<ShardRow>().Where(shard => MovedShards.IsOf(row, shard)))
+                (row.Placement[(int)shard.Key.ShardIndex] == disk ? inPlace : elsewhere).Add(shard.Key.ShardIndex);
+        }
+
+        return !elsewhere.IsSubsetOf(inPlace) && elsewhere.Union(inPlace).Count() >= row.DataShards;
     }
 }

@@ -49,13 +49,14 @@ internal sealed class LossRecheck(MaintenanceParts parts, LossCheck check)
 
     private async Task<bool> CheckAsync(RowTurn turn)
         => await parts.BucketAsync(turn.Row!, turn.Cancel).ConfigureAwait(false) is not { } bucket
-            || await check.RecordAsync(turn.Row!, bucket, turn.ReadIndex, wasLost: true, turn.Cancel).ConfigureAwait(false);
+            || await check.RecordAsync(turn, bucket).ConfigureAwait(false);
 
     // Null if the disks have changed since the last pass began.
     private Pass? PassOf(uint partition) => _passes.TryGetValue(partition, out Pass? pass) && pass.Disks == Disks() ? pass : null;
 
     private string Disks() => string.Join(
-        ',', parts.Cluster.Require().Storages.Values.OrderBy(disk => disk.Id).Select(disk => (disk.Renewed, check.IsAbandoned(disk.Id))));
+        ',', parts.Cluster.Require().Storages.Values.OrderBy(disk => disk.Id)
+            .Select(disk => (disk.Renewed, check.IsAbandoned(disk.Id))));
 
     // After is null once the pass has ended.
     private sealed record Pass(string Disks, long Began, ByteString? After, int Repeats, bool IsUndecided = false)

@@ -53,7 +53,7 @@ public sealed class LossSurveyJob(ILeaderRows rows, TimeProvider time, ILogger l
         }
 
         round.Pause = Pause + (time.GetElapsedTime(started) * PausePerScanTime);
-        await rows.ProposeAsync(new Command { ChangeLoss = new ChangeLoss { Survey = survey } }, round.Cancel).ConfigureAwait(false);
+        await rows.ProposeAsync(new Command { ChangeLoss = new() { Survey = survey } }, round.Cancel).ConfigureAwait(false);
         foreach (DamagedVersion version in first.Where(one => !_logged.Contains(NameOf(one))))
         {
             Log.ObjectLost(
@@ -68,7 +68,11 @@ public sealed class LossSurveyJob(ILeaderRows rows, TimeProvider time, ILogger l
     private static void Count(LossSurvey survey, DamagedVersion version)
     {
         if (survey.FirstRow.IsEmpty)
-            (survey.FirstRow, survey.Bucket, survey.Key, survey.VersionId) = (version.Row, version.Bucket, version.Key, version.VersionId);
+        {
+            survey.FirstRow = version.Row;
+            (survey.Bucket, survey.Key, survey.VersionId) = NameOf(version);
+        }
+
         survey.LastRow = version.Row;
         if (version.Place == DamagePlace.PlaceHistory)
             survey.History++;

@@ -35,7 +35,8 @@ internal sealed class MovedShards(MaintenanceParts parts, ILogger log)
         return moved;
     }
 
-    private static bool IsOf(DataRow row, ShardRow shard) => shard.Key.ShardIndex < row.Digests.Count
+    /// <summary>True if a shard on some disk is one of those that a row names.</summary>
+    public static bool IsOf(DataRow row, ShardRow shard) => shard.Key.ShardIndex < row.Digests.Count
         && BinaryPrimitives.ReadUInt128BigEndian(row.Digests[(int)shard.Key.ShardIndex].Span) == shard.Digest;
 
     private async Task<bool> IsThereAsync(DataRow row, ShardKey key, CancellationToken cancel)

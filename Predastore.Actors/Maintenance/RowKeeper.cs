@@ -51,8 +51,8 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
             return new HealOutcome(row, false);
 
         // Without a disk to write to, no rebuild has shown whether the data can be read.
-        if (healed is null)
-            await _loss.RecordAsync(row, bucket, turn.ReadIndex, wasLost: false, cancel).ConfigureAwait(false);
+        if (healed is null && !turn.IsLost)
+            await _loss.RecordAsync(turn, bucket).ConfigureAwait(false);
         HealOutcome result = healed ?? new HealOutcome(row, false);
         _backoff.Note(row.DataId, result.Done);
         return result;
@@ -106,9 +106,10 @@ internal sealed partial class RowKeeper(MaintenanceParts parts, ILogger log)
         {
             return await _rebuilder.RebuildAsync(row, bucket, tasks, cancel).ConfigureAwait(false);
         }
-        catch (StoreException error) when (error.Failure == StoreFailure.Damaged || row.Placement.Any(_loss.IsAbandoned))
+        catch (StoreException error)
+            when (!turn.IsLost && (error.Failure == StoreFailure.Damaged || row.Placement.Any(_loss.IsAbandoned)))
         {
-            await _loss.RecordAsync(row, bucket, turn.ReadIndex, wasLost: false, cancel).ConfigureAwait(false);
+            await _loss.RecordAsync(turn, bucket).ConfigureAwait(false);
             throw;
         }
     }

@@ -26,6 +26,9 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
     /// <summary>The log index at which <see cref="Row"/> was read.</summary>
     public ulong ReadIndex { get; private set; }
 
+    /// <summary>True if the row was recorded as lost then.</summary>
+    public bool IsLost { get; private set; }
+
     private HealWrite Write => batch.Write ?? (_own ??= new HealWrite(parts.Proposer));
 
     /// <summary>
@@ -35,9 +38,9 @@ internal sealed class RowTurn(MaintenanceParts parts, RowBatch batch, IDisposabl
     {
         try
         {
-            var query = new Query { GetData = new GetData { DataId = task.DataId } };
+            var query = new Query { GetData = new GetData { DataId = task.DataId, WithHeal = true } };
             QueryResult now = await parts.QueryAsync(query, cancel).ConfigureAwait(false);
-            (Row, ReadIndex) = (now.Data, now.ReadIndex);
+            (Row, ReadIndex, IsLost) = (now.Data, now.ReadIndex, now.Heals is [{ IsLost: true }]);
             return Row is null || await task.Run(this).ConfigureAwait(false);
         }
         finally

@@ -113,7 +113,8 @@ internal sealed class ShardRebuilder(MaintenanceParts parts)
                     {
                         uint shard = target.Put.ShardIndex;
                         int length = sealer.SealShardRun(
-                            shard, (ulong)range.First, range.End == count, runs[(int)shard].Slice(range, layout.ShardBytes).Span, sealedBytes);
+                            shard, (ulong)range.First, range.End == count,
+                            runs[(int)shard].Slice(range, layout.ShardBytes).Span, sealedBytes);
                         await target.WriteAsync(sealedBytes.AsMemory(0, length), cancel).ConfigureAwait(false);
                     }
                 }

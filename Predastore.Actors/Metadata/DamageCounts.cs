@@ -13,7 +13,9 @@ public sealed record DamageCounts(long Damaged, long Lost, long GivenUp)
     {
         LossCounters loss = rows.Counters.Loss ?? new LossCounters();
         long lacking = rows.Shapes.Where(shape => DataShape.Parse(shape.Shape).Lacks > 0).Sum(shape => (long)shape.Rows);
-        ulong lost = loss.Survey is { FirstRow.IsEmpty: false } survey ? survey.Versions + survey.Uploads + survey.History : loss.LostRows;
+        ulong lost = loss.Survey is { FirstRow.IsEmpty: false } survey
+            ? survey.Versions + survey.Uploads + survey.History
+            : loss.LostRows;
         return new(Math.Max(0, lacking - (long)loss.LostRows), loss.NeedsDecision ? (long)lost : 0, (long)loss.GivenUpRows);
     }
 }

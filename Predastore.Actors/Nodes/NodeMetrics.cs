@@ -132,7 +132,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
             rows => rows.Counters.StoredBytes);
         Cluster("heal.backlog.objects", null, "Objects with missing or damaged shards that "
             + "are waiting to be healed.", rows => rows.HealBacklog);
-        Cluster("damaged.objects", null, "Objects and parts that lack shards, and are not lost.", rows => DamageCounts.Of(rows).Damaged);
+        Cluster("damaged.objects", null, "Objects and parts that lack shards, and are not lost.",
+            rows => DamageCounts.Of(rows).Damaged);
         Cluster("lost.objects", null, "Lost objects that nobody has restored or given up.", rows => DamageCounts.Of(rows).Lost);
         Cluster("given_up.objects", null, "Objects and parts that were given up, and that a lock keeps.",
             rows => DamageCounts.Of(rows).GivenUp);
@@ -148,8 +149,8 @@ internal sealed class NodeMetrics(ClusterNode node, ClusterNodeSettings settings
     }
 
     private double CountAtRisk(QueryResult rows) => !rows.Counters.HasAllShapes ? SampleAtRisk()
-        : rows.Shapes.Where(row => DataShape.Parse(row.Shape) is { Lacks: > 0 } shape && shape.Lacks >= shape.Code.M).Sum(row => (double)row.Rows)
-            - (rows.Counters.Loss?.LostRows ?? 0);
+        : rows.Shapes.Where(row => DataShape.Parse(row.Shape) is { Lacks: > 0 } shape && shape.Lacks >= shape.Code.M)
+            .Sum(row => (double)row.Rows) - (rows.Counters.Loss?.LostRows ?? 0);
 
     private int SampleAtRisk() => Enumerable.Range(0, Metadata.Storage.KeySchema.Partitions)
         .SelectMany(partition => replica!.Machine.Answer(new Query { WalkHeals = new WalkHeals { Partition = (uint)partition, Limit = HealsPerPartitionMax } }).Heals)

@@ -16,7 +16,7 @@ internal static class ReplicaFetch
 
     /// <summary>At the source: the stored bytes of a version or part. It asks for one chunk at a time.</summary>
     public static Stream Open(IReplicationPeer peer, ReplicationView view, VersionRow version, uint part)
-        => new Body(peer, new ReplicationFetch { Head = view.Head, Version = new(version.Name()) { Etag = version.Etag }, Part = part });
+        => new Body(peer, new() { Head = view.Head, Version = new(version.Name()) { Etag = version.Etag }, Part = part });
 
     /// <summary>At the target: one chunk, or none if it has no readable replica of that version.</summary>
     public static async Task<ReplicationResponse> ServeAsync(
@@ -45,7 +45,7 @@ internal static class ReplicaFetch
     private static async Task RequirePermissionAsync(
         IReplicationStore store, ReplicationKeyRow key, ReplicationHeader head, CancellationToken cancel)
     {
-        Query query = key.Site ? new() { GetSite = new GetSite() } : new() { ListLinked = new ListLinked { Head = head, Limit = 1 } };
+        Query query = key.Site ? new() { GetSite = new() } : new() { ListLinked = new() { Head = head, Limit = 1 } };
         QueryResult found = await store.QueryAsync(query, cancel).ConfigureAwait(false);
         string? refusal = key switch
         {

@@ -71,6 +71,8 @@ public sealed class SourceRepair(
             || !replicated.Version.Position.Equals(version.Position))
             throw Unusable("The version or its replication was removed meanwhile.");
         ReplicationView view = ReplicationView.Of(page, stream, page.Bucket, readMs: 0);
+        if (stream.Site)
+            view.Head.Era = (await QueryAsync(new Query { GetSite = new GetSite() }, cancel).ConfigureAwait(false)).Site.Row.Era;
         foreach (DamagedData data in lost)
             await ReplaceAsync(view, version, replicated.Copy, data, cancel).ConfigureAwait(false);
     }
@@ -82,7 +84,8 @@ public sealed class SourceRepair(
         (query.PartNumber, query.WithData) = (lost.Part, true);
         QueryResult found = await QueryAsync(new Query { GetVersion = query }, cancel).ConfigureAwait(false);
         Part? part = lost.Part > 0 ? found.Parts.FirstOrDefault() : null;
-        if ((part?.Data ?? found.Data) is not { } data || data.DataId != lost.DataId || !found.Version.Position.Equals(version.Position))
+        if ((part?.Data ?? found.Data) is not { } data || data.DataId != lost.DataId
+            || !found.Version.Position.Equals(version.Position))
             throw Unusable("The version was removed meanwhile.");
 
         // The repair of a copy that shares the data, or of another part, has come first.
@@ -95,7 +98,8 @@ public sealed class SourceRepair(
             : await OpenAsync(thirdParty, view.Stream.Target, version, copy, part?.Row, cancel).ConfigureAwait(false);
         await using (replica.ConfigureAwait(false))
         {
-            using var bytes = new EtagCheckedStream(replica, (long)data.Size, etag, () => Unusable("Its replica has other data."));
+            using var bytes = new EtagCheckedStream(
+                replica, (long)data.Size, etag, () => Unusable("Its replica has other data."));
             CommandResult result = await store.ReplaceDataAsync(found.Bucket, data, bytes, cancel).ConfigureAwait(false);
             await store.Audit.NoteAsync(null, VersionAction.VersionRepaired, found.Bucket, version, result).ConfigureAwait(false);
             if (result.Code != ResultCode.ResultOk)
@@ -107,7 +111,8 @@ public sealed class SourceRepair(
         IS3TargetStore client, string bucket, VersionRow version, S3Replica? copy, PartRow? part, CancellationToken cancel)
     {
         var name = new S3TargetObjectName(bucket, version.Key, copy?.Id is null or "" or VersionId.Null ? null : copy.Id);
-        if (await client.HeadAsync(name, cancel).ConfigureAwait(false) is not { DeleteMarker: false } head || head.Size != version.Size)
+        if (await client.HeadAsync(name, cancel).ConfigureAwait(false) is not { DeleteMarker: false } head
+            || head.Size != version.Size)
             throw Unusable("It has no replica of this version.");
         return await client.ReadAsync(bucket, head, part, cancel).ConfigureAwait(false);
     }

@@ -4,7 +4,7 @@ using Predastore.Http.Admin.Damage;
 
 namespace Predastore.Host.Client;
 
-/// <summary>Follows the pages of the damage actions. It holds one page, because a store may have lost millions of objects.</summary>
+/// <summary>Follows the pages of the damage actions. It holds one page, because millions of objects may be lost.</summary>
 internal sealed class DamageClient(StatusTarget cluster, TimeProvider time)
 {
     // A page ends with a whole object, which the node reads or copies.

@@ -43,7 +43,8 @@ internal static class LostObjectRestorer
     {
         var selection = new ObjectSelection(item.Bucket, item.Key, "", item.Bucket, MakesCurrent: false);
         RestoreHead? head = await objects.HasBucketAsync(item.Bucket, cancel)
-            ? await objects.FindAsync(selection, cancel).FirstOrDefaultAsync(one => VersionId.Format(one.Version) == item.VersionId, cancel)
+            ? await objects.FindAsync(selection, cancel)
+                .FirstOrDefaultAsync(one => VersionId.Format(one.Version) == item.VersionId, cancel)
             : null;
         if (head is null)
             return $"Snapshot {snapshot} does not have this version.";

@@ -8,7 +8,7 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Restores;
 
-/// <summary>Sends versions of a snapshot to a node. They stay encrypted on the way, so it needs no master key. Thread-safe.</summary>
+/// <summary>Sends versions of a snapshot to a node. They stay encrypted, so it needs no master key. Thread-safe.</summary>
 /// <param name="cluster">Whom to send them to.</param>
 /// <param name="time">The clock.</param>
 /// <param name="saved">The master key of the snapshot and the current one, if the nodes no longer have the former.</param>

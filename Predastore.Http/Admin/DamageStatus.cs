@@ -13,13 +13,13 @@ public sealed record DamageStatus(long Damaged, long Lost, long GivenUp)
     /// <summary>Those of <see cref="Lost"/> that only the rewind history has.</summary>
     public long LostInHistory { get; init; }
 
-    /// <summary>The data records behind <see cref="Lost"/>. Copies share one, and a multipart object has one for each part.</summary>
+    /// <summary>The data records behind <see cref="Lost"/>. Copies share one, and each part has its own.</summary>
     public long LostRecords { get; init; }
 
     /// <summary>When the loss was found; null without one.</summary>
     public DateTimeOffset? LostSince { get; init; }
 
-    /// <summary>The first lost object, as <c>BUCKET/KEY</c>; null without a loss, and while the leader searches for its name.</summary>
+    /// <summary>The first lost object, as <c>BUCKET/KEY</c>; null without a loss, and until its name is found.</summary>
     public string? FirstLost { get; init; }
 
     /// <summary>Null below the feature level that records losses, and without the metadata.</summary>

@@ -35,7 +35,7 @@ public sealed record RedundancyStatus(
     /// <summary>Where and why the metadata tolerates fewer failures than the objects; null from older versions.</summary>
     public IReadOnlyList<string>? MetadataLimits { get; init; }
 
-    /// <summary>Leaves the lost objects out of the level of those that are unreadable now, because no repair will help them.</summary>
+    /// <summary>Leaves the lost objects out of those that are unreadable now, because healing cannot help.</summary>
     public RedundancyStatus Without(DamageStatus? damage) => damage is not { LostRecords: > 0 } ? this : this with
     {
         Levels =

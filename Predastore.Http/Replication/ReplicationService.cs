@@ -32,7 +32,8 @@ public sealed class ReplicationService
 
     /// <summary>Restores lost data from the replicas of its bucket.</summary>
     public static SourceRepair SourceRepairOf(Gate gate, IReplicationStore store)
-        => new(store, new ReplicationPeers(gate.Masters, gate.Time).Of, remote => S3TargetStore.Open(remote, gate.Masters, gate.Time));
+        => new(store, new ReplicationPeers(gate.Masters, gate.Time).Of,
+            remote => S3TargetStore.Open(remote, gate.Masters, gate.Time));
 
     private IReplicationTarget Open(RemoteRow remote) => remote.Merges
         ? _wrapForSite(new HistoryCheckedTarget(_store, remote, _peers.Of(remote), _keys, _gate.Time))

@@ -189,7 +189,8 @@ internal sealed class DamageScan(MetadataReader rows, ListDamage query)
             LostIndex = lostIndex,
             Data =
             {
-                named.Select(one => new DamagedData { DataId = one.Id, ObjectHash = rows.Data(one.Id)!.ObjectHash, Part = one.Part }),
+                from one in named
+                select new DamagedData { DataId = one.Id, ObjectHash = rows.Data(one.Id)!.ObjectHash, Part = one.Part },
             },
         };
     }
@@ -199,8 +200,8 @@ internal sealed class DamageScan(MetadataReader rows, ListDamage query)
         if (heal is { IsLost: true })
             return heal.GivenUp ? DamageState.DamageGivenUp : DamageState.DamageLost;
         if (_offline.Count > 0 && rows.Data(dataId) is { } data && data.Placement.Any(_offline.Contains)
-            && data.Placement.Where((disk, shard) => _offline.Contains(disk) || heal?.Shards.Contains((uint)shard) == true).Count()
-                > data.ParityShards)
+            && data.Placement.Where((disk, shard) => _offline.Contains(disk) || heal?.Shards.Contains((uint)shard) == true)
+                .Count() > data.ParityShards)
             return DamageState.DamageUnavailable;
         return heal?.Shards.Count > 0 ? DamageState.DamageShards : DamageState.DamageNone;
     }

@@ -143,6 +143,13 @@ public sealed partial class MetadataQueries(IKvView view)
         };
     }
 
-    private QueryResult Answer(GetData query) =>
-        (query.ObjectHash.IsEmpty ? _rows.Data(query.DataId) : _rows.DataByHash(query.ObjectHash)) is { } row ? new QueryResult { Data = row } : Refuse(ResultCode.ResultNotFound);
+    private QueryResult Answer(GetData query)
+    {
+        if ((query.ObjectHash.IsEmpty ? _rows.Data(query.DataId) : _rows.DataByHash(query.ObjectHash)) is not { } row)
+            return Refuse(ResultCode.ResultNotFound);
+        var result = new QueryResult { Data = row };
+        if (query.WithHeal && _rows.Heal(row.DataId) is { } heal)
+            result.Heals.Add(heal);
+        return result;
+    }
 }

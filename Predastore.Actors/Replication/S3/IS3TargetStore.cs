@@ -22,7 +22,7 @@ public interface IS3TargetStore : IDisposable
     /// </summary>
     Task<VersionRow?> HeadAsync(S3TargetObjectName name, CancellationToken cancel);
 
-    /// <summary>Reads the data of a version that <see cref="HeadAsync"/> has returned, or the range of one part of its source.</summary>
+    /// <summary>Reads the data of a version that <see cref="HeadAsync"/> has returned, or the range of one part.</summary>
     Task<Stream> ReadAsync(string bucket, VersionRow head, PartRow? part, CancellationToken cancel);
 
     /// <summary>The tags of a version.</summary>

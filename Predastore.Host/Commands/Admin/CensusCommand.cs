@@ -59,7 +59,8 @@ internal static class CensusCommand
     {
         var client = new AdminClient(calls.Context.Time);
         CensusResult census = await CountAsync(
-            step => client.RunAsync(calls.Target, CensusActions.Count, step, Timeout, calls.Cancel), first, calls.Context, calls.Cancel);
+            step => client.RunAsync(calls.Target, CensusActions.Count, step, Timeout, calls.Cancel),
+            first, calls.Context, calls.Cancel);
         return census.Hashes is [_, ..] ? await WithNamesAsync(census, calls) : census;
     }
 
@@ -85,7 +86,8 @@ internal static class CensusCommand
 
         return census with { Problems = [.. census.Problems.Select(Named)] };
 
-        string Named(string problem) => names.Keys.FirstOrDefault(hash => problem.Contains(hash, StringComparison.Ordinal)) is { } found
+        string Named(string problem)
+            => names.Keys.FirstOrDefault(hash => problem.Contains(hash, StringComparison.Ordinal)) is { } found
             ? problem.Replace(found, names[found], StringComparison.Ordinal)
             : problem;
     }
@@ -107,7 +109,7 @@ internal static class CensusCommand
         foreach (string problem in census.Problems)
             console.MarkupLineInterpolated($"[yellow]! {problem}[/]");
         if (census.Lost > 0)
-            console.WriteLine($"{Plural.Count(census.Lost, "record is", "records are")} lost. 's3d admin damage list' says what to do.");
+            console.WriteLine($"{Plural.Count(census.Lost, "record is", "records are")} lost: run 's3d admin damage list'.");
         if (census.GivenUp > 0)
             console.WriteLine($"Not checked: {Plural.Count(census.GivenUp, "lost record")}, given up and kept by a lock.");
     }

@@ -113,7 +113,8 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
     {
         if (proven is not [var (first, _), ..])
             return [];
-        var giveUp = new GiveUpVersions { Items = { proven.Select(one => new GiveUpVersion { Row = one.Version.Row, Proof = one.Proof }) } };
+        var giveUp = new GiveUpVersions();
+        giveUp.Items.AddRange(proven.Select(one => new GiveUpVersion { Row = one.Version.Row, Proof = one.Proof }));
         string target = $"bucket {first.Bucket} key {first.Key} version {first.VersionId}"
             + (proven.Count > 1 ? $" and {proven.Count - 1} more" : "");
         CommandResult result = await gate.Store.ExecuteAsync(
@@ -131,6 +132,7 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
             LossFinding.NeedsOfflineDisk => $"An offline disk may make it readable ({Plural.Word(offline.Count, "disk")} "
                 + $"{string.Join(", ", offline)}). Bring the disk back or replace it. If it is being drained or replaced and "
                 + "will never return, add --abandon-offline-disks.",
+            LossFinding.Misplaced => "Other disks have its shards, and the store is still finding them after its recovery.",
             _ => "It has changed, or could not be checked. Try again.",
         });
 

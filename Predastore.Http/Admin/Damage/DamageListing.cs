@@ -39,7 +39,7 @@ internal sealed class DamageListing(Gate gate)
 
         foreach (string? word in request.States ?? [.. States.Keys])
         {
-            Require(States.TryGetValue(word ?? "", out DamageState state), $"A state is one of {string.Join(", ", States.Keys)}.");
+            Require(States.TryGetValue(word ?? "", out DamageState state), $"The states are {string.Join(", ", States.Keys)}.");
             list.States.Add(state);
         }
 
@@ -53,7 +53,8 @@ internal sealed class DamageListing(Gate gate)
         Require(selection.Key is null || selection.Prefix is null, "Give a key or a prefix, and not both.");
         Require(Base64Url.IsValid(selection.After), "The cursor is not one that an earlier page has returned.");
         (list.Bucket, list.Prefix) = (selection.Bucket ?? "", selection.Key ?? selection.Prefix ?? "");
-        (list.IsWholeKey, list.After) = (selection.Key is not null, ByteString.CopyFrom(Base64Url.DecodeFromChars(selection.After)));
+        list.IsWholeKey = selection.Key is not null;
+        list.After = ByteString.CopyFrom(Base64Url.DecodeFromChars(selection.After));
         for (int queries = 1; ; queries++)
         {
             QueryResult page = await _rows.QueryAsync(new Query { ListDamage = list }, cancel);
@@ -71,7 +72,8 @@ internal sealed class DamageListing(Gate gate)
         var list = new ListDamage { Bucket = entry.Bucket, Prefix = entry.Key, IsWholeKey = true };
         list.After = ByteString.CopyFrom(entry.Row.Span[..^1]);
         list.States.AddRange([DamageState.DamageLost, DamageState.DamageGivenUp]);
-        return (await _rows.QueryAsync(new Query { ListDamage = list }, cancel)).Damaged.FirstOrDefault(one => one.Row == entry.Row);
+        QueryResult page = await _rows.QueryAsync(new Query { ListDamage = list }, cancel);
+        return page.Damaged.FirstOrDefault(one => one.Row == entry.Row);
     }
 
     /// <summary>The cursor after the first entries of a page; null if nothing follows them.</summary>

@@ -19,7 +19,7 @@ public abstract record DamageSelection
 /// <summary>Requests one page of damaged and lost objects.</summary>
 public sealed record DamageQuery : DamageSelection
 {
-    /// <summary>Only objects in these states. Default: <c>lost</c>, <c>unavailable</c>, <c>damaged</c> and <c>given-up</c>.</summary>
+    /// <summary>Some of <c>lost</c>, <c>unavailable</c>, <c>damaged</c> and <c>given-up</c>. Default: all four.</summary>
     public IReadOnlyList<string>? States { get; init; }
 
     /// <summary>Instead of states: the objects that have one of up to 100 hashes from the log or the consistency check.</summary>

@@ -12,6 +12,7 @@ import { searchView } from './buckets/search.js';
 import { versionsView } from './buckets/versions.js';
 import { alertsView } from './cluster/alerts.js';
 import { banner, refreshBanner, watchProblems } from './cluster/banner.js';
+import { damageView } from './cluster/damage.js';
 import { eventsView } from './cluster/events.js';
 import { healthView } from './cluster/health.js';
 import { replicationView } from './cluster/replication.js';
@@ -37,7 +38,7 @@ const VIEWS = {
   users: usersView, user: userView, groups: groupsView, group: groupView, policies: policiesView, check: checkView, keys: ownKeysView,
   health: healthView, traffic: trafficView, usage: usageView, events: eventsView, replication: replicationView,
   rewind: rewindView, changes: changesView, undelete: undeleteView, deleted: deletedView,
-  safety: safetyView, backups: backupsView, audit: auditView, alerts: alertsView, history: historyView,
+  safety: safetyView, backups: backupsView, audit: auditView, alerts: alertsView, history: historyView, damage: damageView,
 };
 const main = document.getElementById('view');
 let leaving = new AbortController();

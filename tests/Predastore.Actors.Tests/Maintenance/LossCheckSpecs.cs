@@ -69,7 +69,8 @@ public sealed class LossCheckSpecs : IAsyncLifetime
         Flip(1, fragment: 1);
         _fixture.Queue(_row, 0, 1);
         var keeper = new RowKeeper(_fixture.Parts with { IsFull = _ => true }, NullLogger.Instance);
-        var heal = new RowTask(_row.DataId, 0, async turn => (await keeper.HealAsync(turn, _fixture.Bucket, [0, 1], true, turn.Cancel)).Done);
+        var heal = new RowTask(
+            _row.DataId, 0, async turn => (await keeper.HealAsync(turn, _fixture.Bucket, [0, 1], true, turn.Cancel)).Done);
         await RowBatch.RunAsync(_fixture.Parts, [heal], _fixture.Time.GetTimestamp(), CancellationToken.None);
         Assert.Equal(1, Counts.Lost);
     }
@@ -88,6 +89,7 @@ public sealed class LossCheckSpecs : IAsyncLifetime
         _fixture.CountShapes();
         await RoundsAfterAsync(HealBackoff.PauseMax);
         Assert.Equal(1, Counts.Lost);
+        Assert.Single(_fixture.Metadata.Applied, command => command.ChangeLoss is not null);
         Assert.Equal(LossFinding.NeedsOfflineDisk, await CheckAsync());
         Assert.Equal(LossFinding.Lost, await CheckAsync(abandonsDisks: true));
 
@@ -107,6 +109,20 @@ public sealed class LossCheckSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Shard_that_recovered_metadata_expects_elsewhere_should_prevent_giving_up()
+    {
+        _fixture.Lose(_row, 0);
+        var older = new PlaceShards { DataId = _row.DataId, Generation = 1 };
+        older.Places.Add(new ShardPlace { Shard = 1, StorageId = 4 });
+        _fixture.Metadata.Apply(new() { PlaceShards = older });
+        _fixture.Metadata.Apply(SafetyHolds.Place(SafetyHolds.ShardsName, "restored"));
+        _fixture.Refresh();
+        Assert.Equal(LossFinding.Misplaced, await CheckAsync());
+        _fixture.Lose(_row, 2);
+        Assert.Equal(LossFinding.Lost, await CheckAsync());
+    }
+
+    [Fact]
     public async Task Key_that_cannot_be_unwrapped_should_prove_no_loss()
     {
         BucketRow other = _fixture.NewBucket("other");
@@ -121,7 +137,8 @@ public sealed class LossCheckSpecs : IAsyncLifetime
         Flip(1, fragment: 1);
         _fixture.Queue(_row, 0);
         await _fixture.RoundAsync();
-        CensusResult census = await new Census(1, _fixture.Metadata, _fixture.Stores, _fixture.Refresh()).RunAsync(CancellationToken.None);
+        CensusResult census =
+            await new Census(1, _fixture.Metadata, _fixture.Stores, _fixture.Refresh()).RunAsync(CancellationToken.None);
         Assert.Equal((false, 2, 1), (census.Complete, census.Wrong, census.Lost));
         Assert.Equal([Convert.ToHexStringLower(_row.ObjectHash.Span)], census.Hashes);
     }
@@ -141,6 +158,6 @@ public sealed class LossCheckSpecs : IAsyncLifetime
     private async Task<LossFinding> CheckAsync(bool abandonsDisks = false)
     {
         LossInspector inspector = await LossInspector.OpenAsync(_fixture.Parts, NullLogger.Instance, CancellationToken.None);
-        return (await inspector.CheckAsync(new DamagedData { DataId = _row.DataId }, abandonsDisks, CancellationToken.None)).Finding;
+        return (await inspector.CheckAsync(new() { DataId = _row.DataId }, abandonsDisks, CancellationToken.None)).Finding;
     }
 }

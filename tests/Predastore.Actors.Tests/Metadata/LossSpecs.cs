@@ -1,10 +1,10 @@
 using Google.Protobuf;
+using Microsoft.Extensions.Logging.Testing;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Rewind;
-using Microsoft.Extensions.Logging.Testing;
 using static Predastore.Actors.Metadata.GiveUpOutcome;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -24,7 +24,8 @@ public sealed class LossSpecs : HistoryBench
     [Fact]
     public async Task Every_reference_to_lost_data_should_be_named_counted_and_given_up()
     {
-        (BucketRow plain, BucketRow versioned, BucketRow gone) = (Bench.Bucket(), Bench.Bucket("v", Versioning.Enabled), Bench.Bucket("g"));
+        (BucketRow plain, BucketRow versioned, BucketRow gone) =
+            (Bench.Bucket(), Bench.Bucket("v", Versioning.Enabled), Bench.Bucket("g"));
         Put(plain, "a=1 intact=1 overwritten=1");
         Put(versioned, "old=1");
         Put(gone, "x=1");
@@ -111,7 +112,8 @@ public sealed class LossSpecs : HistoryBench
         Assert.Equal("b/sick", Names(new() { States = { DamageState.DamageShards } }));
         Assert.Equal("b/sick", Names(new() { States = { DamageState.DamageUnavailable }, OfflineDisks = { 2 } }));
         Assert.Equal("", Names(new() { States = { DamageState.DamageUnavailable }, OfflineDisks = { 1 } }));
-        Assert.Equal("a/sick b/sick c/sick", Names(new() { States = { DamageState.DamageUnavailable }, OfflineDisks = { 2, 3 } }));
+        Assert.Equal(
+            "a/sick b/sick c/sick", Names(new() { States = { DamageState.DamageUnavailable }, OfflineDisks = { 2, 3 } }));
         Assert.Equal("c/sick", Names(new() { ObjectHashes = { DataOf("c", "sick").ObjectHash } }));
         Assert.Equal(ResultCode.ResultNoSuchBucket, Bench.Ask(new() { ListDamage = new() { Bucket = "typo" } }).Code);
 
@@ -195,12 +197,12 @@ public sealed class LossSpecs : HistoryBench
         BucketRow bucket = Bench.Bucket(versioning: Versioning.Enabled);
         Run(new() { PutRemote = StreamBench.Remote() });
         var link = new BucketLink { Remote = "dr", Target = "b", Rules = { new ReplicationFilter { Deletes = true } } };
-        Put(bucket, "sent=1");
         Run(new() { UpdateBucket = new() { Name = "b", Links = new() { Items = { link } } } });
         Put(bucket, "taken=1");
         ulong id = Bench.Ask(new() { ListLinks = new() }).Links.Links[0].Id;
         BacklogEntry entry = Bench.Ask(new() { ListBacklog = new() { Link = id } }).Links.Versions[0].Backlog;
-        Run(new() { ChangeLink = new() { Link = id, Acknowledged = { new AcknowledgedEntry { Key = entry.Key, Slot = entry.Slot, Last = entry.Last } } } });
+        var sent = new AcknowledgedEntry { Key = entry.Key, Slot = entry.Slot, Last = entry.Last };
+        Run(new() { ChangeLink = new() { Link = id, Acknowledged = { sent } } });
         Put(bucket, "waiting=1");
         Assert.Equal(1, Bench.Ask(new() { ListLinks = new() }).Links.Links[0].Backlog);
         Lose(DataOf("b", "taken"), DataOf("b", "waiting"));
@@ -219,7 +221,8 @@ public sealed class LossSpecs : HistoryBench
     private LossVerdict Verdict(DataRow data, uint[]? bad = null)
         => new() { DataId = data.DataId, Generation = data.Generation, ReadIndex = Bench.Index, BadShards = { bad ?? [0, 1] } };
 
-    private void Lose(params DataRow[] rows) => Array.ForEach(rows, row => Run(new() { ChangeLoss = new() { Verdict = Verdict(row) } }));
+    private void Lose(params DataRow[] rows)
+        => Array.ForEach(rows, row => Run(new() { ChangeLoss = new() { Verdict = Verdict(row) } }));
 
     private DamagedVersion[] Lost() => List(new() { States = { DamageState.DamageLost } });
 
@@ -240,7 +243,8 @@ public sealed class LossSpecs : HistoryBench
 
     private void Copy(BucketRow bucket, string from, string to)
     {
-        var source = new CopySource { BucketId = bucket.Id, Key = from, Position = Bench.Get(bucket.Name, from).Version.Position };
+        Position position = Bench.Get(bucket.Name, from).Version.Position;
+        var source = new CopySource { BucketId = bucket.Id, Key = from, Position = position };
         Run(new() { PutVersion = new() { Bucket = bucket.Name, Version = new() { Key = to }, Source = source } });
     }
 
@@ -274,6 +278,7 @@ public sealed class LossSpecs : HistoryBench
 
         public QueryResult? Ask(Query query) => bench.Ask(query);
 
-        public Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel) => Task.FromResult(bench.Must(command));
+        public Task<CommandResult> ProposeAsync(Command command, CancellationToken cancel)
+            => Task.FromResult(bench.Must(command));
     }
 }

@@ -10,7 +10,8 @@ import { signInAs, startProvider } from './provider.mjs';
 const { env } = process;
 const CLUSTER = ['Is my data safe?', 'Health', 'Alerts', 'Requests', 'Backups', 'Replication'];
 const STORAGE = ['Recently deleted', 'Usage', 'Events'];
-const ALL = ['Buckets', ...STORAGE, 'Users', 'Groups', 'Policies', 'Check access', 'Audit trail', 'My keys', ...CLUSTER];
+const ALL = ['Buckets', ...STORAGE, 'Users', 'Groups', 'Policies', 'Check access', 'Audit trail', 'My keys', ...CLUSTER,
+  'Damaged objects'];
 const SECRET = 'secret-of-the-key';
 const TEAM = { 'MayWrite.member.1': 'media/team/', 'MayRestore.member.1': 'media' };
 

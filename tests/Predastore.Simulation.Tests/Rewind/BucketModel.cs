@@ -52,13 +52,14 @@ internal sealed class BucketModel
         return changed;
     }
 
-    /// <summary>Notes what an eviction has chosen, and which former names a purge has followed.</summary>
+    /// <summary>Notes what was evicted or given up, and which former names a purge has followed.</summary>
     public void RecordLosses(Command command, MetadataReader before, KvBatch batch)
     {
-        if (command.ChangeRewind is not ({ Evict: not null } or { Purge: not null }))
+        if (command.ChangeRewind is not ({ Evict: not null } or { Purge: not null }) && command.ChangeLoss is null)
             return;
         List<(PastRow Row, bool IsGone)> losses = [.. batch.Operations.Where(write => write.Key[0] == KeySchema.PastTable)
-            .Select(write => (before.Past(write.Key)!, write.Value is null))];
+            .Where(write => write.Value is null || PastRow.Parser.ParseFrom(write.Value).Evicted)
+            .Select(write => (before.Past(write.Key) ?? PastRow.Parser.ParseFrom(write.Value), write.Value is null))];
         foreach ((PastRow row, bool isGone) in losses)
         {
             KeyTimeline key = Key(row.Version.BucketId, row.Version.Key);
@@ -67,7 +68,7 @@ internal sealed class BucketModel
             if (row.IsLogOnly || state is null)
                 continue;
             InvariantException.Check(
-                command.ChangeRewind.Purge is null
+                command.ChangeRewind?.Purge is null
                     || losses.Exists(next => next.Row.Version.Since == row.Until && next.Row.Version.Etag == state.Row.Etag),
                 $"A purge has erased the unrelated {state} of {key}");
             (state.IsPurged, state.IsEvicted) = (isGone, !isGone);

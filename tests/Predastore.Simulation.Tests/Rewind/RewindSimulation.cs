@@ -76,6 +76,7 @@ internal sealed class RewindSimulation
             (2, Kill), (_world.HasClockJumps ? 4 : 0, ChangeClocks), (4, _leader.Convert),
             (4, () => new IncidentClient(_world, _client, _restores).Run(LiveBucket)),
             (4, () => _delayed.Restore(LiveBucket)), (1, () => _delayed.Purge(LiveBucket, AnyPurge())),
+            (6, new LossClient(_world).Run),
         ];
         Action[] choices = [.. actions.SelectMany(action => Enumerable.Repeat(action.Run, action.Weight))];
         int pauseMs = _random.Pick([200, 1_000, 3_000]);

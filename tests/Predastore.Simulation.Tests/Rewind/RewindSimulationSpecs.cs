@@ -15,6 +15,7 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
         "read of history", "read of a deleted bucket", "copy from history", "history expired", "history freed on request",
         "restore KeepNew", "restore Exact", "restore Undelete", "restore undone", "bucket undeleted", "incident undone",
         "recreated key named", "data evicted", "row evicted", "limited restore", "delayed restore", "delayed purge",
+        "lost version given up", "lost version kept",
     ];
 
     private static readonly string[] RareEvents =

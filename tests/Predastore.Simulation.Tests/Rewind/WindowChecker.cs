@@ -6,8 +6,8 @@ using static Predastore.Simulation.Tests.Raft.InvariantException;
 namespace Predastore.Simulation.Tests.Rewind;
 
 /// <summary>
-/// Judges by the true time whatever shortens a history. Only an unlocked history loses something early, and only to a purge or an
-/// eviction. A clock that jumps may halve the window.
+/// Judges by the true time whatever shortens a history. Only an unlocked history loses something early, and only to a purge, an
+/// eviction, or the decision to give up lost data. A clock that jumps may halve the window.
 /// </summary>
 internal sealed class WindowChecker(RewindWorld world)
 {
@@ -99,7 +99,8 @@ internal sealed class WindowChecker(RewindWorld world)
         (RewindSetting wanted, ulong since) = _wanted[before.BucketId];
         RewindSetting setting = world.Rows.Rewind(before.BucketId)?.Setting
             ?? (IsOlder(since, before.Setting.KeepSeconds) ? wanted : before.Setting);
-        bool isOnRequest = entry.Command.ChangeRewind is { Purge: not null } or { Expire.EvictBytes: > 0 };
+        bool isOnRequest = entry.Command.ChangeRewind is { Purge: not null } or { Expire.EvictBytes: > 0 }
+            || entry.Command.ChangeLoss?.GiveUp is not null;
         Check(
             (isOnRequest && !setting.Locked) || IsOlder(change, setting.KeepSeconds),
             $"{Brief.Of(entry.Command)} has freed change {change} of {before} after {world.NowMs - _times[(int)change].Ms} ms");

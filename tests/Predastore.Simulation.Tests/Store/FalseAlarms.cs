@@ -6,8 +6,9 @@ using Predastore.Shards.Disk;
 namespace Predastore.Simulation.Tests.Store;
 
 /// <summary>
-/// Unless an operator replaces the metadata, no fault may look like a rollback or a diverged replica. This check sends and writes
-/// nothing: it keeps the newest checkpoint that each node could have written, and compares it with the next state that it reads.
+/// Unless an operator replaces the metadata, no fault may look like a rollback, a diverged replica or lost data. This check sends
+/// and writes nothing: it keeps the newest checkpoint that each node could have written, and compares it with the next
+/// state that it reads.
 /// </summary>
 internal sealed class FalseAlarms
 {
@@ -18,6 +19,8 @@ internal sealed class FalseAlarms
     {
         if (cluster.Holds is { PausesDeletions: true } or { KeepsUnknownShards: true })
             return $"the cluster has the holds {cluster.Holds}";
+        if (cluster.Counters.Loss is not null)
+            return $"data was recorded as lost: {cluster.Counters.Loss}";
         if (!process.Acts || cluster.Cluster is null)
             return null;
 

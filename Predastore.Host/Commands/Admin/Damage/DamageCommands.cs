@@ -17,14 +17,15 @@ internal sealed class DamageCommands(CommandContext context)
 {
     private const int ShownForConsentMax = 20;
 
-    private static readonly DamageJson OneLine = new(new JsonSerializerOptions(DamageJson.Default.Options) { WriteIndented = false });
+    private static readonly DamageJson OneLine =
+        new(new JsonSerializerOptions(DamageJson.Default.Options) { WriteIndented = false });
 
     private readonly Option<bool> _yes = CommonOptions.Yes();
     private readonly Option<string?> _at = RepositoryOptions.At();
     private readonly Option<string> _from = RepositoryOptions.Location("--from");
     private readonly SnapshotKeyOption _keyFiles = new();
     private readonly Option<bool> _fromReplica =
-        CommonOptions.Switch("--from-replica", "Read the data from the standby site, or from a replication target of the bucket.");
+        CommonOptions.Switch("--from-replica", "Read the data from the standby site, or from a replication target.");
 
     public static Command Create(CommandContext context) => new DamageCommands(context).Create();
 
@@ -33,7 +34,7 @@ internal sealed class DamageCommands(CommandContext context)
         _from.Required = false;
         Command restore = AdminDialog.Command(
             context, "restore", DamageActions.Restore, [_from, _at, _keyFiles, _fromReplica], RestoreAsync);
-        restore.Description = "Restore the data of lost objects from a backup or a replica. The versions keep their IDs and locks.";
+        restore.Description = "Restore the data of lost objects from a backup or a replica. They keep their version IDs.";
         return new Command("damage", "List damaged and lost objects, and restore lost ones or give them up.")
         {
             AdminDialog.Command(context, "list", DamageActions.List, [], ListAsync),
@@ -94,7 +95,8 @@ internal sealed class DamageCommands(CommandContext context)
             await ShowAsync(outcomes, isJson);
             long left = await client.ObjectsAsync(lost, cancel).LongCountAsync(cancel);
             return left == 0 ? ExitCode.Ok : throw new StartupException(
-                $"{Plural.Count(left, "object is", "objects are")} still lost; try another source, or run 's3d admin damage give-up'",
+                $"{Plural.Count(left, "object is", "objects are")} still lost; "
+                + "try another source, or run 's3d admin damage give-up'",
                 ExitCode.Failed);
         }
     }
@@ -109,7 +111,7 @@ internal sealed class DamageCommands(CommandContext context)
         await foreach (DamagePage page in client.PagesAsync(DamageClient.LostIn(request), cancel))
         {
             seen = seen == 0 ? page.Seen : seen;
-            foreach (DamagedObject item in page.Objects.Where(one => request.VersionId is null || one.VersionId == request.VersionId))
+            foreach (DamagedObject item in page.Objects.Where(IsSelected))
             {
                 if (++count <= ShownForConsentMax)
                     context.Error.WriteLine(DamageLines.Of(item));
@@ -121,13 +123,15 @@ internal sealed class DamageCommands(CommandContext context)
         IAsyncEnumerable<DamageOutcome> outcomes = count == 0 ? AsyncEnumerable.Empty<DamageOutcome>()
             : client.ChangeAsync(DamageActions.GiveUp, request with { Seen = seen }, cancel);
         return (await ShowAsync(outcomes, isJson)).ContainsKey(DamageWords.Skipped) ? ExitCode.Failed : ExitCode.Ok;
+
+        bool IsSelected(DamagedObject item) => request.VersionId is null || item.VersionId == request.VersionId;
     }
 
     private static string Risk(long count, GiveUpRequest request) => $"""
         This gives up {Plural.Count(count, "lost object")} for good, with any parts that can still be read. Rewind cannot undo it.
         If you still have a disk that was replaced, put it back first: it may make them readable.
         Replicas and backups are not touched. Locked versions stay listed. An older version of a key becomes the current one.
-        """ + (request.AbandonOfflineDisks ? "\nThe offline disks that are being removed will not bring these objects back." : "");
+        """ + (request.AbandonOfflineDisks ? "\nIf an offline disk returns, it will not bring these objects back." : "");
 
     private async Task<Dictionary<string, long>> ShowAsync(IAsyncEnumerable<DamageOutcome> outcomes, bool isJson)
     {

@@ -15,6 +15,7 @@ const PAGES = {
   deleted: ['rewind/status'], usage: ['usage/list', 'usage/noncurrent'], events: ['events/list'], check: ['access/explain'],
   audit: ['identity/audit'], health: ['status'], traffic: ['traffic'], backups: ['backup/status', 'backup/snapshots'],
   replication: ['replication/status'], who: ['access/bucket'], alerts: ['alert/list'], history: ['history'],
+  damage: ['damage/list', 'status'],
   safety: ['status', 'rewind/status', 'usage/list', 'backup/status', 'backup/snapshots', 'replication/status', 'site/status'],
 };
 

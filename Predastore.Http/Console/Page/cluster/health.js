@@ -91,10 +91,17 @@ const workFact = ({ kind, left, ends }) => [
 
 const levelName = hosts => hosts < 0 ? 'May not be readable now' : hosts === 0 ? 'Cannot lose a host' : `Can lose ${count(hosts, 'host')}`;
 
-const redundancy = ({ ring, redundancy: counts }) => counts && card('Redundancy', null, el('div.padded.stack', {}, facts([
+// The level of the unreadable objects includes the lost ones, which have a line of their own.
+const withoutLost = (levels, damage) => levels
+  .map(({ hosts, objects }) => ({ hosts, objects: hosts < 0 ? objects - (damage?.lostRecords ?? 0) : objects }))
+  .filter(level => level.objects > 0);
+
+const redundancy = ({ ring, redundancy: counts, damage }) => counts && card('Redundancy', null, el('div.padded.stack', {}, facts([
   ['New objects', `${ring.data}+${ring.parity} shards, can lose ${counts.hostsSpared} of ${count(counts.hosts, 'host')}`],
   ...counts.disksSpared >= 0 && counts.disksSpared !== null ? [['Every object can lose', count(counts.disksSpared, 'disk')]] : [],
-  ...counts.levels.map(({ hosts, objects }) => [levelName(hosts), `${counts.exact ? '' : 'about '}${count(objects, 'object')}`]),
+  ['Lost', damage?.lost > 0 && badge(count(damage.lost, 'object'), 'bad')],
+  ...withoutLost(counts.levels, damage)
+    .map(({ hosts, objects }) => [levelName(hosts), `${counts.exact ? '' : 'about '}${count(objects, 'object')}`]),
   ...(counts.metadataLimits ?? []).map(limit => ['Limit', limit]),
 ])));
 

@@ -1,9 +1,9 @@
 // The problems of the cluster, as the Health page lists them.
 import { admin } from '../api/client.js';
-import { may } from '../api/routes.js';
+import { may, mayOpen } from '../api/routes.js';
 import { button, copyCommand, field } from '../ui/controls.js';
 import { formDialog } from '../ui/dialogs.js';
-import { el } from '../ui/dom.js';
+import { el, href } from '../ui/dom.js';
 import { count, time } from '../ui/format.js';
 import { badge, card } from '../ui/layout.js';
 
@@ -83,6 +83,8 @@ function item(problem, changed) {
       acknowledgedUntil && badge(`acknowledged until ${time(acknowledgedUntil)}`),
       code && !cause && may('problem/acknowledge') && acknowledgeButton(problem, changed)),
     el('p', {}, message),
+    code === 'objects-lost' && mayOpen('damage')
+      && el('p', {}, el('a.link', { href: href('damage', 'lost') }, 'Show the lost objects')),
     !cause && advice && el('p.soft', {}, advice),
     !cause && command && copyCommand(command));
 }

@@ -98,7 +98,7 @@ internal static class Health
             && await gateway.PeekAsync(host, "admin/site/status", Caller.Root) is { } site
             && (string?)JsonNode.Parse(site.Body)!["role"] == "primary";
 
-    private static async Task ScrubAsync(Gateway gateway)
+    public static async Task ScrubAsync(this Gateway gateway)
     {
         DateTime began = DateTime.UtcNow;
         await gateway.AdminAsync("disk scrub");
