@@ -40,7 +40,8 @@ public sealed class LostObjectSpecs : OneServerSpecs
         Assert.DoesNotContain("healed", status["warnings"]!.ToJsonString());
         string listed = await _server.TypeAsync(((string)problem["command"]!)["s3d ".Length..]);
         Assert.Matches(
-            @"lost +photos/new\S+ .*\nlost +photos/saved .*\nlost +vault/locked .*locked\)\nlost +photos/deleted .*history", listed);
+            @"lost +photos/new\S+ .*\nlost +photos/saved .*\nlost +vault/locked .*locked\)\nlost +photos/deleted .*history",
+            listed);
         Assert.DoesNotContain('\u001b', listed);
         string cursor = Regex.Match(await _server.TypeAsync("admin damage list --limit 1"), @"--after \S+").Value;
         Assert.StartsWith("lost         photos/saved ", await _server.TypeAsync($"admin damage list {cursor}"));
