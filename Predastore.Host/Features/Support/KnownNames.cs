@@ -17,7 +17,7 @@ internal sealed class KnownNames(IEnumerable<string?> names)
         .. status.Nodes.SelectMany(node => node.Jobs ?? []).Select(job => job.Name),
         .. status.Storages.SelectMany(disk => new[] { disk.Name, disk.Path, disk.Device, disk.Serial }),
         .. plan.Disks.Select(disk => disk.Folder), plan.Db, plan.Self.Folder,
-        ProblemKinds.OfCluster, ProblemKinds.OfMetadata, ProblemKinds.OfObjects, ProblemKinds.OfBackups,
+        ProblemKinds.OfCluster, ProblemKinds.OfMetadata, ProblemKinds.OfObjects,
     ]);
 
     public bool Has(string text) => _names.Contains(text);
