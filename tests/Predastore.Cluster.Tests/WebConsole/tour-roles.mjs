@@ -8,7 +8,7 @@ import {
 import { signInAs, startProvider } from './provider.mjs';
 
 const { env } = process;
-const CLUSTER = ['Is my data safe?', 'Health', 'Alerts', 'Requests', 'Backups', 'Replication'];
+const CLUSTER = ['Is my data safe?', 'Health', 'Alerts', 'Requests', 'History', 'Backups', 'Replication'];
 const STORAGE = ['Recently deleted', 'Usage', 'Events'];
 const ALL = ['Buckets', ...STORAGE, 'Users', 'Groups', 'Policies', 'Check access', 'Audit trail', 'My keys', ...CLUSTER,
   'Damaged objects'];
