@@ -77,13 +77,7 @@ internal sealed record InputFacts(string StartedAs)
 /// <param name="HostOption">Changes the host.</param>
 /// <param name="MembershipPort">Null unless it is open from the start.</param>
 internal sealed record PeerBinding(
-    string? Bind, string ControlOption, string DataOption, string HostOption, int? MembershipPort = null)
-{
-    /// <summary>
-    /// True if the transport auto means TLS. QUIC takes its port on all addresses, which the nodes of one machine cannot share.
-    /// </summary>
-    public bool IsAutoTls { get; init; }
-}
+    string? Bind, string ControlOption, string DataOption, string HostOption, int? MembershipPort = null);
 
 /// <summary>The PEM files of a node, with absolute paths. The one certificate serves S3, control and data plane.</summary>
 /// <param name="CaFile">The cluster CA; the only authority that peers are checked against.</param>

@@ -93,8 +93,4 @@ internal sealed record PeerResponse(
     /// <summary>The transport that the node depends on at present; auto if it can do with either.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TransportChoice? Transport { get; init; }
-
-    /// <summary>True if the node would use only TLS with the transport auto.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsAutoTls { get; init; }
 }

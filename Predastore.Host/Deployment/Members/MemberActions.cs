@@ -43,7 +43,6 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             Transport = node.Transports.Any(to => to.Kind == TransportKind.Tls && member.View.Find(to.Peer.Node) is not null)
                 ? TransportChoice.Tls
                 : run.Plan.Transport,
-            IsAutoTls = run.Plan.Self.Peers.IsAutoTls,
         };
     }
 
@@ -92,10 +91,10 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
 
     private async Task RequireTransportAsync(TransportChoice kind, ClusterDefinition known, CancellationToken cancel)
     {
-        if (kind == known.Settings.Values().Of(NodeSetting.TransportKind))
+        if (kind == TransportChoice.Auto || kind == known.Settings.Values().Of(NodeSetting.TransportKind))
             return;
-        (uint, PeerResponse)[] nodes = await AskAllAsync(
-            new PeerRequest(Definition: known) { AsksSettings = true }, (number, reply) => (number, reply), cancel);
+        (uint, TransportChoice?)[] nodes = await AskAllAsync(
+            new PeerRequest(Definition: known) { AsksSettings = true }, (number, reply) => (number, reply.Transport), cancel);
         if (TransportChange.WhyNot(kind, nodes) is { } refusal)
             throw new AdminException(AdminFault.Refused, refusal);
     }

@@ -54,7 +54,6 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
         var peers = definition.IsAlone
             ? new PeerBinding(null, "", "", "")
             : new PeerBinding(address.BindFor(location.Host), "--peer-port", "--data-port", "--advertise", location.Contact.Port);
-        peers = peers with { IsAutoTls = peers.Bind == location.Host };
         InputFacts facts = definition.IsAlone ? OfSingleServer : OfMember;
         return new(member.Node, StorePaths.NodeOf(storage.Home, member.Node), facts, ports, peers)
         {

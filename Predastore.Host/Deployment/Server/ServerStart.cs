@@ -130,7 +130,8 @@ internal sealed class ServerStart(
         if (member.State.ReplacesDisks)
             values = values.With(NodeSetting.NewDisks, [.. values.Of(NodeSetting.NewDisks).Union(member.Self.Disks)], Source);
 
-        return values.Of(NodeSetting.TransportKind) == TransportChoice.Auto && self.Peers.IsAutoTls
+        return self.Peers.Bind == member.Self.Location.Host
+            && TransportChange.IsTlsOnOneAddress(values.Of(NodeSetting.TransportKind), member.State.WorkingSettings)
             ? values.With(NodeSetting.TransportKind, TransportChoice.Tls, Source)
             : values;
     }
