@@ -1,7 +1,10 @@
+using Amazon.S3;
 using Predastore.Actors.Nodes;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Server;
 using Predastore.Host.Features.Figures;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.WebConsole;
@@ -18,6 +21,7 @@ public sealed class HistoryTourSpecs(ITestOutputHelper output)
     {
         Tour.RequireBrowser();
         using var server = new OneServer();
+        await File.WriteAllTextAsync(server.Variables["S3D_HOCON"] = server["node.conf"], "predastore.alert-delay = 6s");
         await server.StartAsync(server["data"]);
         long usable = (await server.Hosts.StatusAsync(1, status => status.Space is not null)).Space!.UsableBytes;
         await server.Hosts.WaitLevelAsync();
@@ -28,6 +32,12 @@ public sealed class HistoryTourSpecs(ITestOutputHelper output)
             ring.Add(SampleOf(age, nowMs - (age * IntervalMs), usable));
         new FigureFile(new FileDisk(), server["data/_predastore/node-1"]).Save(ring.TakeUnsaved());
         await server.StartAsync(server["data"]);
+        using AmazonS3Client s3 = server.Client();
+        await s3.PutBucketAsync("photos");
+        Assert.True(await s3.TryPutAsync("photos", "cat", Convert.ToHexString(Noise.Bytes(100_000))));
+        SegmentDamage.Apply(server["data"]);
+        await server.TypeAsync("admin disk scrub");
+        await server.WaitForAsync("admin problem history --json", "objects-lost");
 
         await Tour.PlayAsync("tour-history.mjs", server, output);
     }

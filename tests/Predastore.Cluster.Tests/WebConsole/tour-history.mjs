@@ -13,6 +13,7 @@ await run({
     await role('img', 'The highest value is 2.', graph('Server errors per second')).waitFor();
     await role('img', 'The highest value is 1,200.', graph('Heal backlog')).waitFor();
     assert.equal(await graph('Replication lag').count(), 0);
+    await see(/1 object is lost/, graph('Problems in this range'));
     await audit('history-day');
   },
 
@@ -31,9 +32,10 @@ await run({
 
   async 'earlier and later move the range'() {
     await follow('6 hours');
-    await role('img', 'The highest value is 0.', graph('Heal backlog')).waitFor();
+    await role('img', 'The highest value is 0.', graph('Server errors per second')).waitFor();
     await click('Earlier');
     await role('img', 'The highest value is 1,200.', graph('Heal backlog')).waitFor();
+    await see('No problems', graph('Problems in this range'));
     await click('Later');
     await role('button', 'Pause').waitFor();
     assert.match(page.url(), /#\/history\/6h$/);
