@@ -28,7 +28,7 @@ internal sealed record SettingAssignment(string Table, string? Key, object? Valu
             _ when text is ['"' or '[', ..] => Literal(given),
             SettingRow<int> or SettingRow<int?> => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
                 ? number
-                : throw given.Wrong($"the value must be a number, {row.Type.Name}"),
+                : throw given.Wrong("the value must be a number without a sign or a unit"),
             SettingRow<bool> => given.Switch ?? throw given.Wrong("the value must be true or false"),
             SettingRow<string[]> or SettingRow<IPNetwork[]> => given.Words,
             _ => text,

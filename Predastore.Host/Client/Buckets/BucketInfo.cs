@@ -19,7 +19,7 @@ internal sealed record BucketInfo(string Name, OrderedDictionary<string, string?
         ("location", "Region", one => one.Document("LocationConstraint").Text is { Length: > 0 } region ? region : "us-east-1"),
         ("versioning", "Versioning", one => one.Document("VersioningConfiguration").TextOf("Status")?.ToLowerInvariant() ?? "off"),
         ("object-lock", "Object Lock", one => Retention(one.Document("ObjectLockConfiguration")["Rule"]?["DefaultRetention"])),
-        ("encryption", "Default encryption", one => Encryption(one.Document("ServerSideEncryptionConfiguration"))),
+        ("encryption", "Default SSE", one => Encryption(one.Document("ServerSideEncryptionConfiguration"))),
         ("policy", "Bucket policy", _ => "set"),
         ("publicAccessBlock", "Public access block", one => List(one.Document("PublicAccessBlockConfiguration").Children
             .Where(part => part.Text == "true").Select(part => part.Name))),

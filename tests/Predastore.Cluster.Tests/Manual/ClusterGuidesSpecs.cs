@@ -36,6 +36,10 @@ public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
         string start = _page.CommandsOf("S3D_CLUSTER_SECRET");
         await _page.TypeAsync($"for number in 3 2 1; do on $number\n{start}\ndone; s3d wait --timeout 150");
         await _page.WaitForAsync(Healthy, "healed");
+
+        // A host that listens on all addresses is dialled at one that its internal certificate covers, as it covers this name.
+        Assert.Contains($"subject: CN={TlsHosts.Name}", await _page.TypeAsync(
+            $"curl --silent --insecure --verbose --resolve localhost:9000:{_network.Host(1)} https://localhost:9000/_/health/live"));
     }
 
     private async Task RestartAsync()
@@ -68,6 +72,7 @@ public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
         await _page.TypeAsync("token=$(s3d token $ROOT/disk1); on 5");
         await _page.RunAsync("--metadata-dir");
         await _page.TypeAsync("on 4");
+        _page.Replacements["--node 5"] = "--node 5 --allow-reduced-redundancy";
         await _page.RunAsync("node remove");
         await _page.RunAsync("erasure set");
     }

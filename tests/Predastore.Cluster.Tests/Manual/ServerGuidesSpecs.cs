@@ -23,6 +23,7 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         await DeployAsync();
         await ManageUsersAsync();
         await BackUpAsync();
+        await RestoreAsync();
         await ProtectTheKeyAsync();
         await ChangeDisksAsync();
         _page.AssertComplete();
@@ -89,6 +90,20 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         }
 
         await _page.RunAsync("backup prune");
+    }
+
+    // A test copy on another host. The other procedures of that page contact no running node, or need a damaged one.
+    private async Task RestoreAsync()
+    {
+        const string Recover = "--from /mnt/backups --encryption-key-file";
+        foreach (string words in (string[])[Recover, "recovery status", "recovery resume"])
+            _page.Include("guides/recovery.md", only: words);
+        await _page.TypeAsync("on 3; mkdir $ROOT/disk{1..4}");
+        await _page.TypeAsync($"{_page.CommandsOf(Recover).Replace("{1...2}", "{1...4}").TrimEnd()} --yes");
+        await _page.TypeAsync("serve $ROOT/disk{1...4}");
+        await _page.RunAsync("recovery status");
+        await _page.RunAsync("recovery resume");
+        await _page.TypeAsync($"{TlsHosts.Curl(_network.Host(3), "/photos/2026/cat.jpg")} | cmp - cat.jpg; stop; on 1");
     }
 
     private async Task ProtectTheKeyAsync()
