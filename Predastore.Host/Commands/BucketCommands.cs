@@ -98,7 +98,8 @@ internal sealed class BucketCommands(CommandContext context)
     {
         IEnumerable<(string Title, string? Value)> usage = info.Usage is { } used
             ? QuotaCommands.Titles.Zip(QuotaCommands.Cells(used.Used, used.Quota, used.RewindBytes))
-                .Select(cell => (cell.First, (string?)(cell.Second is "" ? "none" : cell.Second))).Prepend(("Account", used.Account))
+                .Select(cell => (cell.First, (string?)(cell.Second is "" ? "none" : cell.Second)))
+                .Prepend(("Account", used.Account))
             : [("Size and quota", null)];
         foreach ((string title, string? value) in usage.Prepend(("Bucket", info.Name))
             .Concat(BucketInfo.Parts.Select(part => (part.Title, info.Settings[part.Resource]))))

@@ -11,8 +11,9 @@ internal static class SetupCommand
     public static Command Create(CommandContext context)
     {
         var command = new Command(
-            "setup", "Generate the files of a cluster that runs from a cluster file. A new store needs none: start it with 's3d server'. "
-                + "It writes the cluster file, CA, certificates, master key and access key, with a directory for each host, and prints the next steps. "
+            "setup", "Generate the files of a cluster that runs from a cluster file. A new store needs none: start it with "
+                + "'s3d server'. The command writes the cluster file, CA, certificates, master key and access key, with a "
+                + "directory for each host, and prints the next steps. "
                 + "Nothing is overwritten. Without --host, it prompts for hosts and disks.");
         Option<string[]> hosts = new("--host")
         {

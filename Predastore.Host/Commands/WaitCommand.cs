@@ -36,7 +36,11 @@ internal static class WaitCommand
             if (file is null && (result.GetValue(only) ?? folder) is not null)
                 throw new StartupException("--node and --guide need --config FILE, without --endpoint", ExitCode.Usage);
             if (node is not null && !file!.Nodes.Contains(node.Value))
-                throw new StartupException($"{path} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
+            {
+                throw new StartupException(
+                    $"{path} does not have node {node}; --node must be one of {string.Join(", ", file.Nodes)}", ExitCode.Usage);
+            }
+
             if (await WaitAsync(context, Find, TimeSpan.FromSeconds(seconds), cancellation) is { } why)
             {
                 string subject = file is null ? "" : node is null ? "the cluster is " : $"node {node} is ";
@@ -44,7 +48,11 @@ internal static class WaitCommand
             }
 
             if (folder is not null)
-                Guide.Write(context.Out, file!, Path.GetFullPath(path!), Find().CaFile ?? "", folder, Guide.MetricsPages(file!, context.Environment));
+            {
+                Guide.Write(context.Out, file!, Path.GetFullPath(path!), Find().CaFile ?? "", folder,
+                    Guide.MetricsPages(file!, context.Environment));
+            }
+
             return ExitCode.Ok;
 
             StatusTarget Find() => target.ReadUnsigned(result, context) is var all && node is { } number

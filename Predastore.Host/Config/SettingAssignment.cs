@@ -24,9 +24,11 @@ internal sealed record SettingAssignment(string Table, string? Key, object? Valu
         return new(row.Group.Table!, row.Key, row switch
         {
             // A shell variable that is not set must not remove a setting.
-            _ when text.Trim() is "" => throw given.Wrong($"the value is empty; to remove the setting, use --unset {given.Source}"),
+            _ when text.Trim() is ""
+                => throw given.Wrong($"the value is empty; to remove the setting, use --unset {given.Source}"),
             _ when text is ['"' or '[', ..] => Literal(given),
-            SettingRow<int> or SettingRow<int?> => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+            SettingRow<int> or SettingRow<int?>
+                => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
                 ? number
                 : throw given.Wrong("the value must be a number without a sign or a unit"),
             SettingRow<bool> => given.Switch ?? throw given.Wrong("the value must be true or false"),

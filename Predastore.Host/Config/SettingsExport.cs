@@ -6,11 +6,13 @@ namespace Predastore.Host.Config;
 /// <summary>
 /// The comment with which <c>settings show</c> begins. An export replaces all settings, so it would undo whatever has changed
 /// since it was made. The comment has a short hash of each exported setting, which tells those changes from the edits in the
-/// file. A revision would not do: it would also refuse the file that has itself made the last change. The comment is never stored.
+/// file. A revision would not do: it would also refuse the file that has itself made the last change.
+/// The comment is never stored.
 /// </summary>
 internal static class SettingsExport
 {
-    private const string Heading = "# The next line lets 's3d admin settings set' refuse this file if it would undo later changes.";
+    private const string Heading =
+        "# The next line lets 's3d admin settings set' refuse this file if it would undo later changes.";
     private const string Prefix = "# exported: ";
     private const int HashChars = 6;
 
@@ -50,5 +52,6 @@ internal static class SettingsExport
 
     private static string WordOf(SettingEntry entry) => Hash(entry.Name) + Hash(entry.Value);
 
-    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..HashChars];
+    private static string Hash(string text)
+        => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..HashChars];
 }

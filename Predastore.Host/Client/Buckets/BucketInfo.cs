@@ -17,7 +17,8 @@ internal sealed record BucketInfo(string Name, OrderedDictionary<string, string?
     public static readonly (string Resource, string Title, Func<S3Response, string> Describe)[] Parts =
     [
         ("location", "Region", one => one.Document("LocationConstraint").Text is { Length: > 0 } region ? region : "us-east-1"),
-        ("versioning", "Versioning", one => one.Document("VersioningConfiguration").TextOf("Status")?.ToLowerInvariant() ?? "off"),
+        ("versioning", "Versioning",
+            one => one.Document("VersioningConfiguration").TextOf("Status")?.ToLowerInvariant() ?? "off"),
         ("object-lock", "Object Lock", one => Retention(one.Document("ObjectLockConfiguration")["Rule"]?["DefaultRetention"])),
         ("encryption", "Default SSE", one => Encryption(one.Document("ServerSideEncryptionConfiguration"))),
         ("policy", "Bucket policy", _ => "set"),

@@ -45,7 +45,8 @@ internal sealed class SettingsSetCommand
         {
             Description = "Change some shared settings, or replace all of them with a file. The nodes restart one at a time, "
                 + "unless only the backup schedule changes. A change of file paths, Vault, NATS, the transport, or the backup "
-                + "target or retention needs --data-dir or --encryption-key-file. On a single server or with a cluster file, all do.",
+                + "target or retention needs --data-dir or --encryption-key-file. On a single server or with a cluster file, "
+                + "all do.",
             Options = [_unset, _file, _dryRun, _yes, _empty, _stale, _proof.Directory, _proof.KeyFiles],
             Read = Read,
             Run = (calls, result, file) => SettingsEdit.RunAsync(
@@ -63,9 +64,10 @@ internal sealed class SettingsSetCommand
     private static StartupException Unknown(string name, IEnumerable<string> others)
     {
         string[] names = [.. SettingAssignment.Rows.Keys, .. others];
-        string? guess = Array.Find(names, one => one.EndsWith($".{name}", StringComparison.Ordinal)) ?? Spelling.Closest(name, names);
+        string? guess = Array.Find(names, one => one.EndsWith($".{name}", StringComparison.Ordinal))
+            ?? Spelling.Closest(name, names);
         return Usage($"'{name}' is not a shared setting; "
-            + (guess is null ? "write TABLE.KEY, like s3.domains; docs/reference/configuration.md lists them" : $"did you mean {guess}?"));
+            + (guess is null ? "write TABLE.KEY as in docs/reference/configuration.md" : $"did you mean {guess}?"));
     }
 
     private static SettingsChange Assign(string toml, SettingAssignment[] assignments)
@@ -126,7 +128,8 @@ internal sealed class SettingsSetCommand
     private async Task<SettingsChange> ReplaceAsync(
         AdminCalls calls, ParseResult result, SettingsDocument stored, SettingsChange file)
     {
-        SettingTables now = SettingTables.Parse(stored.Toml, SettingsEdit.Source), next = SettingTables.Parse(file.Toml, file.Path!);
+        var now = SettingTables.Parse(stored.Toml, SettingsEdit.Source);
+        var next = SettingTables.Parse(file.Toml, file.Path!);
         if (!result.GetValue(_stale) && SettingsExport.Conflicts(file.Toml, now, stored.Store) is [_, ..] changed)
         {
             throw new StartupException($"{file.Path} is a stale export, and would undo later changes of "

@@ -25,7 +25,8 @@ internal sealed class CommandExamples(RootCommand root)
     {
         CommandGroup[] groups = [.. CommandGroups.Of(command, path)];
         IEnumerable<Command> first = groups is [var only] ? only.Commands : groups.SkipLast(1).Select(group => group.Commands[0]);
-        IEnumerable<string> below = first.SelectMany(child => ForHelp(child, $"{path} {child.Name}").Take(1)).Take(FromSubcommandsMax);
+        IEnumerable<string> below =
+            first.SelectMany(child => ForHelp(child, $"{path} {child.Name}").Take(1)).Take(FromSubcommandsMax);
 
         // The program's own examples are for cluster files.
         return command == root ? below.Concat(Of(command)) : Of(command).Concat(below);

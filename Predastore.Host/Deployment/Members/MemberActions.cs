@@ -106,7 +106,8 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         NodeSettingsState[] nodes = await AskAllAsync(
             new PeerRequest(Definition: definition) { AsksSettings = asks },
             (number, response) => response.Settings ?? new NodeSettingsState(number, null, []), cancel);
-        return new SettingsDocument(definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null, NameOf(definition));
+        return new SettingsDocument(
+            definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null, NameOf(definition));
     }
 
     private async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)

@@ -32,19 +32,21 @@ public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
         _page.Include("guides/deploy.md", only: "S3D_CLUSTER_SECRET");
         _page.Replacements["YOUR-SECRET"] = "0123456789abcdef0123456789abcdef";
         _page.Replacements["serve http://host{1...3}/mnt/disk{1...2}"] = "launch "
-            + string.Join(' ', Enumerable.Range(1, 3).Select(host => $"https://{_network.Host(host)}$PWD/host{host}/disk{{1...2}}"));
+            + string.Join(' ', Enumerable.Range(1, 3)
+                .Select(host => $"https://{_network.Host(host)}$PWD/host{host}/disk{{1...2}}"));
         string start = _page.CommandsOf("S3D_CLUSTER_SECRET");
         await _page.TypeAsync($"for number in 3 2 1; do on $number\n{start}\ndone; s3d wait --timeout 150");
         await _page.WaitForAsync(Healthy, "healed");
 
         // A host that listens on all addresses is dialled at one that its internal certificate covers, as it covers this name.
         Assert.Contains($"subject: CN={TlsHosts.Name}", await _page.TypeAsync(
-            $"curl --silent --insecure --verbose --resolve localhost:9000:{_network.Host(1)} https://localhost:9000/_/health/live"));
+            $"curl --insecure --verbose --resolve localhost:9000:{_network.Host(1)} https://localhost:9000/_/health/live"));
     }
 
     private async Task RestartAsync()
     {
-        _page.Replacements["curl -i http://host2:9000/_/health/stoppable"] = TlsHosts.Curl(_network.Host(2), "/_/health/stoppable");
+        _page.Replacements["curl -i http://host2:9000/_/health/stoppable"] =
+            TlsHosts.Curl(_network.Host(2), "/_/health/stoppable");
         await _page.RunAsync("stoppable");
         await _page.RunAsync("systemctl restart");
         await _page.WaitForAsync(Healthy, "healed");

@@ -62,7 +62,8 @@ internal static class TlsHosts
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(Name);
         request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 made = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));
+        using X509Certificate2 made =
+            request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(90));
         File.WriteAllText(Path.Combine(page.Shell.Folder, "fullchain.pem"), made.ExportCertificatePem());
         File.WriteAllText(Path.Combine(page.Shell.Folder, "key.pem"), key.ExportPkcs8PrivateKeyPem());
     }

@@ -24,7 +24,8 @@ public sealed class SettingsCommandSpecs : IDisposable
         await File.WriteAllTextAsync(_server["written"], "[s3]\n");
         Assert.Contains("ends the scheduled backups", await SetAsync($"--file {_server["written"]}", Usage));
         Assert.Contains("- [backup] every", await SetAsync($"--file {_server["written"]} --dry-run"));
-        Assert.Contains("access to the files of a host", await _server.TypeAsync("admin settings set --unset backup --dry-run", Refused));
+        Assert.Contains(
+            "access to the files of a host", await _server.TypeAsync("admin settings set --unset backup --dry-run", Refused));
         Assert.Contains("from 1m to 31d", await SetAsync("backup.every=1s", Usage));
         Assert.Equal(export, await _server.TypeAsync(Show));
 

@@ -53,7 +53,7 @@ internal static class IdentityActionReference
         | `AddGroup` | `GroupName`, *permissions* | Create a group. |
         | `RemoveGroup` | `GroupName` | Delete a group. Its members are kept. |
         | `SetUserStatus` | `UserName`, `Status` | Set a user to `Active` or `Inactive`. |
-        | `GetPolicyDocument` | `PolicyName`, [`UserName` or `GroupName`] | Return `PolicyDocument`, of an inline policy with a holder. |
+        | `GetPolicyDocument` | `PolicyName`, [`UserName` or `GroupName`] | Return a managed or inline `PolicyDocument`. |
         | `SetPolicy` | `PolicyName`, `PolicyDocument` | Create a managed policy, or replace its document. Returns `Arn`. |
         | `GrantRights` | `UserName` or `GroupName`, *permissions* | Add permissions to a user or group. |
         | `RevokePolicy` | `UserName` or `GroupName`, `PolicyName` | Delete an inline policy, or detach a managed one. |

@@ -135,7 +135,8 @@ public sealed class ThisHostSpecs : CommandSpecs
     {
         int requests = 0;
         await using FakeDoor door = await FakeDoor.StartAsync(
-            http => http.Response.WriteAsync($"<ListAllMyBucketsResult n=\"{Interlocked.Increment(ref requests)}\"/>"), Uncovered);
+            http => http.Response.WriteAsync($"<ListAllMyBucketsResult n=\"{Interlocked.Increment(ref requests)}\"/>"),
+            Uncovered);
         InstallUnit($"MINIO_OPTS='--certs-dir @/certs --address {door.Address.Authority}'");
 
         Pin(door.CaPem);
@@ -204,7 +205,8 @@ public sealed class ThisHostSpecs : CommandSpecs
 
         Assert.Equal([new Uri($"https://{server.Host}:9100")], target.Endpoints);
         Assert.Contains($"secret {target.Credentials.SecretAccessKey}", server.Out);
-        Assert.Contains(await File.ReadAllTextAsync(server.Temp["tls/public.crt"]), await File.ReadAllTextAsync(target.PinnedFiles[0]));
+        Assert.Contains(
+            await File.ReadAllTextAsync(server.Temp["tls/public.crt"]), await File.ReadAllTextAsync(target.PinnedFiles[0]));
     }
 
     [Fact]
@@ -258,6 +260,7 @@ public sealed class ThisHostSpecs : CommandSpecs
         foreach (string[] pair in variables.Split(';', StringSplitOptions.RemoveEmptyEntries).Select(one => one.Split('=', 2)))
             all[pair[0]] = pair[1].Replace("@", _temp.Path, StringComparison.Ordinal);
         var command = new Command("test");
-        return new TargetOptions(command).Read(command.Parse(flags), _runner.Context with { Environment = all.GetValueOrDefault });
+        return new TargetOptions(command)
+            .Read(command.Parse(flags), _runner.Context with { Environment = all.GetValueOrDefault });
     }
 }

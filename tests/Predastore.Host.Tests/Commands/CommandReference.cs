@@ -43,7 +43,8 @@ internal sealed partial class CommandReference(RootCommand root)
         if (connects)
             Paragraph($"Takes {(options.Contains(Json) ? "`--json` and " : "")}the [connection options](#connecting-the-cli).");
         foreach (CommandGroup group in CommandGroups.Of(command, path))
-            Table(group.Title == "Commands" ? "Command" : Prose(group.Title), group.Commands.Select(child => (Link(child), HelpText.Summary(child))));
+            Table(group.Title == "Commands" ? "Command" : Prose(group.Title),
+                group.Commands.Select(child => (Link(child), HelpText.Summary(child))));
     }
 
     private string Link(Command command)

@@ -35,13 +35,15 @@ public sealed class SettingAssignmentSpecs
     [InlineData("port", null, "[metrics] # a\n# b\n\n# c\n[s3]\n")]
     [InlineData(null, null, "\n# c\n[s3]\n")]
     public void Change_should_keep_the_comments(string? key, int? value, string expected)
-        => Assert.Equal(expected, new SettingAssignment("metrics", key, value).ApplyTo("[metrics] # a\n# b\nport = 1\n\n# c\n[s3]\n"));
+        => Assert.Equal(
+            expected, new SettingAssignment("metrics", key, value).ApplyTo("[metrics] # a\n# b\nport = 1\n\n# c\n[s3]\n"));
 
     [Fact]
     public void Change_should_touch_nothing_else_in_any_layout()
     {
         var random = new Random(1);
-        string[] s3 = ["", "[s3]\n", "[ s3 ]\ndomains = []\n", "[s3]\r\n domains = [\r\n\"a\",\r\n]\r\n", "[s3]\nkey='''\n[nats]\n'''\n"];
+        string[] s3 =
+            ["", "[s3]\n", "[ s3 ]\ndomains = []\n", "[s3]\r\n domains = [\r\n\"a\",\r\n]\r\n", "[s3]\nkey='''\n[nats]\n'''\n"];
         string[] nats = ["", "# [nats]\n", "[nats]\nuser = 'domains = 1'", "[nats] # x\n\"user\" = 'a'\n\n"];
         for (int round = 0; round < 500; round++)
         {

@@ -21,7 +21,8 @@ public sealed class SettingsExportSpecs
             var now = SettingTables.Parse(TomlOf(stored), "stored");
 
             Assert.Equal(
-                Keys.Where((_, at) => stored[at] != exported[at] && stored[at] != edited[at]).Select(key => $"[metrics] {key}").Order(),
+                Keys.Where((_, at) => stored[at] != exported[at] && stored[at] != edited[at])
+                    .Select(key => $"[metrics] {key}").Order(),
                 SettingsExport.Conflicts(file, now, Store).Order());
             Assert.Empty(SettingsExport.Conflicts(file, now, "another store"));
             Assert.Empty(SettingsExport.Conflicts(TomlOf(edited), now, Store));

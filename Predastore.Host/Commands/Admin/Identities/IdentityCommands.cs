@@ -30,7 +30,9 @@ internal static class IdentityCommands
         };
         yield return new Command("user", "Manage the IAM users of an account.")
         {
-            Make("list", "List users.", "ListUsers", [], Table("Users", ("User", "UserName"), ("Status", "Status"), ("Created", "CreateDate"), ("ARN", "Arn")), ("MaxItems", "1000")).Create(context),
+            Make("list", "List users.", "ListUsers", [],
+                Table("Users", ("User", "UserName"), ("Status", "Status"), ("Created", "CreateDate"), ("ARN", "Arn")),
+                ("MaxItems", "1000")).Create(context),
             ReviewCommands.User(context),
             Make("add", "Add a user and print their access key. The user has only the permissions that the options grant.", "AddUser",
                 [(Needed("--name", "The user."), "UserName"), .. Rights(), (Policies(), "Policies"), (Several("--group", "A group to add the user to."), "Groups")], ShowKey).Create(context),
@@ -39,9 +41,11 @@ internal static class IdentityCommands
                     (new Option<FileInfo>("--secret-file") { Description = "A file with the secret key.", HelpName = "FILE", Required = true }, "SecretAccessKey"),
                     .. Rights(), (Policies(), "Policies")], Done("The user has this key and these permissions.")).Create(context),
             Make("disable", "Disable a user: their keys stop working immediately, and their sessions end.", "SetUserStatus",
-                [(Needed("--name", "The user."), "UserName")], Done("The user is disabled."), ("Status", "Inactive")).Create(context),
+                [(Needed("--name", "The user."), "UserName")], Done("The user is disabled."),
+                ("Status", "Inactive")).Create(context),
             Make("enable", "Enable a disabled user. Keys that were disabled separately stay disabled.", "SetUserStatus",
-                [(Needed("--name", "The user."), "UserName")], Done("The user is enabled."), ("Status", "Active")).Create(context),
+                [(Needed("--name", "The user."), "UserName")], Done("The user is enabled."),
+                ("Status", "Active")).Create(context),
             Make("remove", "Remove a user and their access keys. The keys stop working immediately.", "RemoveUser",
                 [(Needed("--name", "The user."), "UserName")], Done("The user and their keys are removed.")).Create(context),
         };
@@ -93,7 +97,7 @@ internal static class IdentityCommands
 
     // Only the document goes to standard output, and without line wrapping, so that 'policy set --file' can read it.
     private static Command ShowPolicy(CommandContext context) => (Make(
-        "show", "Print the document of a policy. With --user or --group, print one of their inline policies, such as bucket-rights.",
+        "show", "Print the document of a policy. With --user or --group, print their inline policy, such as bucket-rights.",
         "GetPolicyDocument", [(Needed("--name", "The policy, by name or ARN."), "PolicyName"), .. Holder()], Done("")) with
     {
         Show = (_, answer) =>
@@ -123,7 +127,8 @@ internal static class IdentityCommands
 
     private static Option<string> Id() => Needed("--id", "The access key ID.", "ID");
 
-    private static Option<string[]> Policies() => Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess, or MinIO's readwrite.");
+    private static Option<string[]> Policies()
+        => Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess, or MinIO's readwrite.");
 
     private static (Option Flag, string Parameter)[] Member() => [(Needed("--name", "The group."), "GroupName"), (Needed("--user", "The user."), "UserName")];
 
