@@ -15,7 +15,7 @@ internal sealed class PeerAbsences
             _stopping.Add(node);
     }
 
-    /// <summary>The warning for a node that does not respond, or is no member any more; null if the log has said enough.</summary>
+    /// <summary>The warning for a node that is silent, or no member any more; null if the log has said enough.</summary>
     public string? Went(uint node, bool isMember)
     {
         lock (_absent)

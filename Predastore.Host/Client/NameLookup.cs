@@ -5,7 +5,7 @@ using Predastore.Http.Admin.Storages;
 
 namespace Predastore.Host.Client;
 
-/// <summary>Finds the number of a node or a disk for one command. It asks the cluster only for a name, and at most once.</summary>
+/// <summary>Finds the number of a node or a disk for a command. It asks the cluster only for a name, and at most once.</summary>
 internal sealed class NameLookup(StatusTarget target, TimeProvider time, CancellationToken cancel)
 {
     private ClusterStatus? _status;

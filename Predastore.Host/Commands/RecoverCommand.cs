@@ -17,7 +17,10 @@ internal sealed class RecoverCommand(CommandContext context)
             Description = "A backup (a directory, or s3://BUCKET/PREFIX), or a metadata directory from another host "
                 + "(repeat the flag for several). It is only read.",
         },
-        Node = { Description = "The name or number of the node: with --config, or for a backup of a cluster and empty directories." },
+        Node =
+        {
+            Description = "The name or number of the node: with --config, or for a backup of a cluster and empty directories.",
+        },
     };
 
     private readonly Argument<string[]> _directories = new("DIR")

@@ -5,7 +5,7 @@ using Predastore.Shards;
 
 namespace Predastore.Host.Restores;
 
-/// <summary>What the operator does between a finished restore and a running store. Each step depends on what was restored.</summary>
+/// <summary>What the operator does between a finished restore and a running store.</summary>
 internal sealed class RestoreSteps(RestoreTarget target, RestoreInput input, BackupRows rows)
 {
     // A rotation rewrites the file that a server runs with, and takes from it the old key, which older backups need.
@@ -39,7 +39,8 @@ internal sealed class RestoreSteps(RestoreTarget target, RestoreInput input, Bac
     private IEnumerable<string> Starts()
     {
         string? line = target.ServerLine is null ? null
-            : $"Start 's3d server {DirectoryArguments.After([target.ServerLine], null, KeysToStartWith)}' with your usual options.";
+            : $"Start 's3d server {DirectoryArguments.After([target.ServerLine], null, KeysToStartWith)}' "
+                + "with your usual options.";
         string usual = "with its usual command" + (input.IsCurrent || KeysToName is [] ? "." : ", and the copy of the key.");
         if (target.Cluster is { Nodes.Count: 1 })
             return [line ?? $"Start the node {usual}"];

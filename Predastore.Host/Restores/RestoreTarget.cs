@@ -52,7 +52,7 @@ internal sealed class RestoreTarget(uint node, bool replaces) : IDisposable
     /// <summary>Null if only a metadata directory is named.</summary>
     public ClusterMap? Cluster { get; private set; }
 
-    /// <summary>The directories of <c>s3d server</c> as the operator wrote them; null if it starts with its usual command.</summary>
+    /// <summary>The directories of <c>s3d server</c> as the operator wrote them; null for its usual command.</summary>
     public string? ServerLine { get; init; }
 
     /// <summary>The key files that the operator has named, as absolute paths.</summary>

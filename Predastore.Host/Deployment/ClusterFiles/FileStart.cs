@@ -47,7 +47,8 @@ internal static class FileStart
     {
         var names = ClusterNames.Of(file);
         given = NamedSettings.WithNode(given, names);
-        return NamedSettings.WithNewDisks(given, () => names.DisksOf(given.Of(FileSetting.Node) is uint one ? [one] : file.Nodes));
+        return NamedSettings.WithNewDisks(
+            given, () => names.DisksOf(given.Of(FileSetting.Node) is uint one ? [one] : file.Nodes));
     }
 
     /// <param name="file">The cluster file.</param>

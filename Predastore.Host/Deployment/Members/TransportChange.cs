@@ -6,7 +6,7 @@ namespace Predastore.Host.Deployment.Members;
 
 /// <summary>
 /// The rules for a change of the shared transport. The nodes restart one at a time, so each one with the new transport must
-/// still reach all that have the old one. The way between quic and tls leads through auto, which is therefore never refused. Pure.
+/// still reach all that have the old one. The way between quic and tls leads through auto, which is never refused. Pure.
 /// </summary>
 internal static class TransportChange
 {

@@ -18,7 +18,8 @@ public sealed class NameSpecs : HostsSpecs
         uint id = before.Storages.Single(one => one.Name == disk).Id, node = before.Nodes.Single(one => one.Name == host).Node;
 
         Assert.Matches(
-            $"predastore_disk_info{{(?=.*storage=\"{id}\")(?=.*name=\"{Regex.Escape(disk)}\").*}} 1", await _hosts.MetricsAsync(3));
+            $"predastore_disk_info{{(?=.*storage=\"{id}\")(?=.*name=\"{Regex.Escape(disk)}\").*}} 1",
+            await _hosts.MetricsAsync(3));
         Assert.Contains($"started on disks {id}", await _hosts.AdminAsync(1, "disk", "scrub", "--id", disk));
         Assert.EndsWith($"[node {node} = {host}]", await _hosts.AdminAsync(1, "node", "maintenance", host, "--for", "1h"));
 
@@ -27,7 +28,8 @@ public sealed class NameSpecs : HostsSpecs
         Assert.Matches($@"{Regex.Escape(disk)} +│ in +│ unreachable", await _hosts.AdminAsync(1, "disk", "list"));
         Assert.Matches($@"{node} +│ {Regex.Escape(host)} +│ down, maintenance", await _hosts.AdminAsync(1, "node", "list"));
         Assert.Matches(
-            $"predastore_peer_info{{(?=.*peer=\"{node}\")(?=.*name=\"{Regex.Escape(host)}\").*}} 1", await _hosts.MetricsAsync(1));
+            $"predastore_peer_info{{(?=.*peer=\"{node}\")(?=.*name=\"{Regex.Escape(host)}\").*}} 1",
+            await _hosts.MetricsAsync(1));
         Assert.Equal(before.Storages.Select(one => one.Serial), (await _hosts.StatusAsync(1)).Storages.Select(one => one.Serial));
 
         Start(3, "--new-disk", _hosts.Data(1));

@@ -14,9 +14,11 @@ public sealed class SharedDriveSpecs
         using var hosts = new ServerHosts();
         using var drives = new Drives(Directory.CreateDirectory(hosts.PathOf("drives")).FullName, "ext4", 1);
         string? why = await drives.MountAsync();
-        Skip.If(why is not null || !await Drives.CompileAsync(hosts.PathOf("bad.so")), $"It needs root, loop devices and cc: {why}");
+        Skip.If(
+            why is not null || !await Drives.CompileAsync(hosts.PathOf("bad.so")), $"It needs root, loop devices and cc: {why}");
         hosts.Logs.ExpectDiskErrors();
-        hosts.Start(1, [drives.PathOf(1), "--address", $"{hosts.Address(1)}:9000"], prefix: drives.Prefix(hosts.PathOf("bad.so")));
+        hosts.Start(
+            1, [drives.PathOf(1), "--address", $"{hosts.Address(1)}:9000"], prefix: drives.Prefix(hosts.PathOf("bad.so")));
         await hosts.ReadyAsync(1);
         ClusterStatus status = await hosts.StatusAsync(1, now => now.Storages[0].Scrub?.Ended is not null);
         Assert.StartsWith("/dev/loop", status.Storages[0].Device);

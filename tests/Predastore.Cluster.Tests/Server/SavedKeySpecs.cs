@@ -54,7 +54,8 @@ public sealed class SavedKeySpecs : OneServerSpecs
             await _server.RunAsync(["recover", _server["a"], .. backup, saved]));
         Assert.False(File.Exists(_server["a/_predastore/master.key"]));
         Assert.Contains(
-            $"Start 's3d server {_server["b"]}' ", await _server.RunAsync(["recover", _server["b"], .. backup, saved, "--install-key"]));
+            $"Start 's3d server {_server["b"]}' ",
+            await _server.RunAsync(["recover", _server["b"], .. backup, saved, "--install-key"]));
         await _server.StartAsync(_server["b"]);
         Assert.Equal(Large, await TextAsync("kept", "large"));
         Assert.Equal(savedKeys, await File.ReadAllBytesAsync(saved));

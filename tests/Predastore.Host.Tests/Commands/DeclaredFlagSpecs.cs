@@ -40,7 +40,8 @@ public sealed class DeclaredFlagSpecs : FolderSpecs
 
         Assert.Empty(result.Errors);
         var numbersOnly = new NameLookup(null!, TimeProvider.System, CancellationToken.None);
-        JsonNode? request = JsonSerializer.SerializeToNode(await declared.ReadAsync<object>(result, numbersOnly), action.RequestForm);
+        JsonNode? request = JsonSerializer.SerializeToNode(
+            await declared.ReadAsync<object>(result, numbersOnly), action.RequestForm);
         Assert.All(expected.Split(' ').Select(pair => pair.Split('=')), pair => Assert.Equal(
             pair[1], string.Concat($"{pair[0].Split('.').Aggregate(request, (node, key) => node![key])}".Split())));
     }

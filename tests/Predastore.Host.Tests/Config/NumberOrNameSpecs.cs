@@ -87,7 +87,8 @@ public sealed class NumberOrNameSpecs
         Assert.Equal(2u, flags.Of(FileSetting.Node));
         Assert.Equal([2u], flags.Of(NodeSetting.NewDisks));
         Assert.Contains("--new-disk: no disk has the name", Assert.Throws<StartupException>(
-            () => FileStart.WithNumbers(file, Flags("2", $"127.9.9.3:{file.StoragesOf(3)[0].Path}"))).Message, StringComparison.Ordinal);
+            () => FileStart.WithNumbers(file, Flags("2", $"127.9.9.3:{file.StoragesOf(3)[0].Path}"))).Message,
+            StringComparison.Ordinal);
 
         static SettingValues Flags(string node, string disk) => SettingValues.Read(
             [FileSetting.Node, NodeSetting.NewDisks],
@@ -108,6 +109,7 @@ public sealed class NumberOrNameSpecs
         string error = await runner.FailAsync(
             ExitCode.Usage, [.. command.Split(' '), "--config", temp.Write("c.toml", Sample.Three), "--node", "host9"]);
 
-        Assert.Contains("--node: no node has the name 'host9'; choose from 127.9.9.1 (node 1), ", error, StringComparison.Ordinal);
+        Assert.Contains(
+            "--node: no node has the name 'host9'; choose from 127.9.9.1 (node 1), ", error, StringComparison.Ordinal);
     }
 }

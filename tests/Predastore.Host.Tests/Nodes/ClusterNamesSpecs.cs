@@ -77,7 +77,8 @@ public sealed class ClusterNamesSpecs : ThreeNodeStatus
     public void Status_of_an_older_node_should_have_names_too()
     {
         JsonNode json = JsonSerializer.SerializeToNode(Make(), ClusterStatusJson.Default.ClusterStatus)!;
-        Assert.All(json["nodes"]!.AsArray().Concat(json["storages"]!.AsArray()), one => Assert.True(one!.AsObject().Remove("name")));
+        Assert.All(
+            json["nodes"]!.AsArray().Concat(json["storages"]!.AsArray()), one => Assert.True(one!.AsObject().Remove("name")));
 
         ClusterStatus older = json.Deserialize(ClusterStatusJson.Default.ClusterStatus)!;
 

@@ -26,7 +26,8 @@ public sealed class MasterKeyStatusSpecs
     [Fact]
     public void Second_key_should_get_no_advice_without_the_metadata()
     {
-        MasterKeyList list = MasterKeysOf.Make(null, new Dictionary<uint, NodeReport> { [1] = new() { MasterKeys = { 2, 1 } } }, 1);
+        MasterKeyList list = MasterKeysOf.Make(
+            null, new Dictionary<uint, NodeReport> { [1] = new() { MasterKeys = { 2, 1 } } }, 1);
 
         Assert.Equal([MasterKeyStates.Current, MasterKeyStates.Unknown], list.Keys.Select(key => key.State));
         Assert.Equal("", list.Message);
