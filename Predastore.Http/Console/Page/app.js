@@ -15,6 +15,7 @@ import { banner, refreshBanner, watchProblems } from './cluster/banner.js';
 import { damageView } from './cluster/damage.js';
 import { eventsView } from './cluster/events.js';
 import { healthView } from './cluster/health.js';
+import { historyView } from './cluster/history.js';
 import { replicationView } from './cluster/replication.js';
 import { trafficView } from './cluster/traffic.js';
 import { usageView } from './cluster/usage.js';
