@@ -47,7 +47,9 @@ internal sealed class ProblemWatch(NodeContext context, ProblemTracker tracker, 
         (ClusterStatus status, StatusInputs inputs) = await context.Status.ReadAsync(SurveyAgeMax, cancel);
         uint first = inputs.Reports.Values.Where(one => one is { Stopping: false, ProblemLogDigest: not 0 })
             .Select(one => one.Node).DefaultIfEmpty().Min();
-        if (IsLeader || (inputs.Rows is null && first == _node.Node))
+
+        // No other node stands in for a leader that is not ready, as after a start with too few disks or a wrong clock.
+        if (IsLeader || (inputs.Rows is null ? first == _node.Node : _node.Replica?.Role == RaftRole.Leader))
             await WatchAsync(status, inputs, elapsed, cancel);
         else
             Resign();

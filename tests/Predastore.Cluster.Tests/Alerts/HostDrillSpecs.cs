@@ -26,6 +26,19 @@ public sealed class HostDrillSpecs(ITestOutputHelper output)
         await pager.EndedAsync("quorum-lost");
     });
 
+    // The two have a quorum, but too few disks to become ready.
+    [SkippableFact]
+    public Task Host_that_starts_with_only_a_witness_should_report_the_other_host() => ServerHosts.RunAsync(
+        Three with { Data = 1, HasFile = true, FirstStorageNode = 2 }, output, async hosts =>
+        {
+            Pager pager = await Pager.ConnectAsync(hosts, output);
+            await hosts.KillAllAsync();
+            hosts.StartNode(1);
+            hosts.StartNode(2);
+            await StartNamedAsync(hosts, await pager.StartedAsync("host-offline", hosts.Address(3), host: 2));
+            await pager.EndedAsync("host-offline");
+        });
+
     // With the real delay, which is what a restart must fit into.
     [SkippableFact]
     public Task Rolling_restart_should_send_nothing() => ServerHosts.RunAsync(ClusterShape.Three, output, async hosts =>
