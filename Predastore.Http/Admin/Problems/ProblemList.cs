@@ -66,7 +66,7 @@ public static class ProblemList
 
     private static Problem[] Explained(ClusterStatus status, Problem[] all)
     {
-        HashSet<string> codes = [.. all.Select(one => one.Code)];
+        ILookup<string, uint?> codes = all.ToLookup(one => one.Code, one => one.Node);
         Problem[] linked = [.. all.Select(one => one with { Cause = CauseOf(one) })];
 
         // Twice, for the effects of a host that is offline for its maintenance.
@@ -75,7 +75,11 @@ public static class ProblemList
         string? CauseOf(Problem one) => one.Code == ProblemKinds.HostOffline.Code && codes.Contains(ProblemKinds.Maintenance.Code)
             && status.Nodes.Any(node => node.Node == one.Node && node.MaintenanceUntil is not null)
             ? ProblemKinds.Maintenance.Code
-            : ProblemKinds.Of(one.Code).Causes.Select(kind => kind.Code).FirstOrDefault(codes.Contains);
+            : ProblemKinds.Of(one.Code).Causes.Select(kind => kind.Code).FirstOrDefault(code => Explains(code, one));
+
+        // A disk stops only the replica of its own host. Any other is a second failure, and needs an alert of its own.
+        bool Explains(string code, Problem one)
+            => one.Code == ProblemKinds.ReplicaFailed.Code ? codes[code].Contains(one.Node) : codes.Contains(code);
     }
 
     private static Problem[] Raised(Problem[] all) =>

@@ -102,6 +102,17 @@ public sealed class HealthReasonsSpecs : ThreeNodeStatus
         Assert.Equal("maintenance", Make().Problems!.Single(one => one.Code == "host-offline").Cause);
     }
 
+    [Theory]
+    [InlineData(2, "disk-failed")]
+    [InlineData(3, null)]
+    public void Failed_disk_should_explain_only_the_stopped_replica_of_its_own_host(uint stopped, string? cause)
+    {
+        Reports[2].Storages[0].Failure = "it is not mounted";
+        Reports[stopped].Replica.Reason = "its journal is damaged";
+
+        Assert.Equal(cause, Make().Problems!.Single(one => one.Code == "replica-failed").Cause);
+    }
+
     [Fact]
     public void Problems_of_a_node_should_keep_their_codes_and_get_its_name()
     {
