@@ -47,7 +47,12 @@ internal static class LostObjectRestorer
                 .FirstOrDefaultAsync(one => VersionId.Format(one.Version) == item.VersionId, cancel)
             : null;
         if (head is null)
-            return $"Snapshot {snapshot} does not have this version.";
+        {
+            // A backup finds known data by its ID, and so gives it its new name without reading it.
+            return $"Snapshot {snapshot} does not have this version. If it was copied or renamed from an object that has a "
+                + "backup, make a new backup in this repository, and restore from that.";
+        }
+
         head.WasCurrent = false;
         return await sender.SendAsync(objects, head, cancel) switch
         {

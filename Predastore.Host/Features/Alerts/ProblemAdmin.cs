@@ -33,6 +33,13 @@ internal sealed partial class ProblemAdmin(NodeContext context, Func<ulong> newI
             throw new AdminException(AdminFault.Invalid, "A problem can be acknowledged for up to 365 days. 0 takes that back.");
         if (asked.Code == ProblemKinds.RewindUnlocking.Code)
             throw new AdminException(AdminFault.Refused, "It cannot be acknowledged, because it may reveal a stolen key.");
+        if (asked.Code == ProblemKinds.ObjectsLost.Code)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                "It cannot be acknowledged, because that would hide later losses. Restore or give up the objects.");
+        }
+
         if (!_problems.IsShared)
             throw new AdminException(AdminFault.Refused, "That needs feature level 6. Run 's3d admin upgrade finish'.");
         ClusterStatus status = await context.Status.GetAsync(cancel);

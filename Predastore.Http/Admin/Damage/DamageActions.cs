@@ -53,6 +53,7 @@ public static class DamageActions
             new("--version-id ID", "With --key: only this version.") { RefusesEmpty = true },
             new("--abandon-offline-disks",
                 "Also give up objects that an offline disk could make readable, if that disk is being drained or replaced."),
+            new("--on-standby", "Required at a standby site. Use it only after the primary could not repair the objects."),
         ],
         Examples = ["damage give-up", "damage give-up --bucket photos --key 2026/cat.jpg"],
     };

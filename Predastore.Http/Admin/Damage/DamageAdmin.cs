@@ -36,6 +36,7 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
 
     private async Task<DamageOutcomes> RestoreAsync(ReplicaRestoreRequest request, CancellationToken cancel)
     {
+        await RefuseStandbyAsync(cancel);
         var list = new ListDamage { Limit = GiveUpsMax, States = { DamageState.DamageLost, DamageState.DamageGivenUp } };
         QueryResult page = await _listing.ReadAsync(request, list, cancel);
         long started = gate.Time.GetTimestamp();
@@ -65,6 +66,8 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
     {
         DamageListing.Require(request.Seen > 0, "List the lost objects first, and pass 'seen' of that list to agree to it.");
         DamageListing.Require(request.VersionId is null || request.Key is not null, "A version ID needs a key.");
+        if (!request.OnStandby)
+            await RefuseStandbyAsync(cancel);
 
         // A lock may have ended, and a copy without a lock shares the state of its data.
         var list = new ListDamage { Limit = GiveUpsMax, States = { DamageState.DamageLost, DamageState.DamageGivenUp } };
@@ -90,6 +93,18 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
 
         outcomes.AddRange(await RemoveAsync(proven, cancel));
         return new DamageOutcomes(outcomes, DamageListing.CursorAfter(page, done));
+    }
+
+    // The primary is not told of a version that its standby gives up, so a switchover would leave that version behind.
+    private async Task RefuseStandbyAsync(CancellationToken cancel)
+    {
+        if ((await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel)).Site?.Row is { Follows: true })
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                "This site is a standby, so the primary may still have these objects. Run 's3d admin replication verify --deep' "
+                + "at the primary, which repairs them. Give up what stays lost with 's3d admin damage give-up --on-standby'.");
+        }
     }
 
     // One part that is lost makes the object lost.

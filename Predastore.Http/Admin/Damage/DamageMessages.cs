@@ -76,6 +76,9 @@ public sealed record GiveUpRequest : DamageSelection
 
     /// <summary>True to count the shards of offline disks that are being drained or replaced as lost.</summary>
     public bool AbandonOfflineDisks { get; init; }
+
+    /// <summary>Required at a standby site, whose primary may still have the objects.</summary>
+    public bool OnStandby { get; init; }
 }
 
 /// <summary>What became of one page of lost objects. Repeat the request with <c>next</c> as <c>after</c>.</summary>

@@ -51,6 +51,8 @@ public sealed class LostObjectSpecs : OneServerSpecs
         Assert.Contains(
             "3 objects are still lost", await _server.TypeAsync($"admin damage restore --from {_server["repository"]}", exit: 1));
         await _server.TypeAsync("admin damage give-up", exit: 2);
+        Assert.Contains(
+            "later losses", await _server.TypeAsync("admin problem acknowledge --code objects-lost --for 9d", exit: 6));
         Assert.Contains("no bucket fotos", await _server.TypeAsync("admin damage give-up --bucket fotos --yes", exit: null));
         Assert.Contains("Done: 1 removed.", await _server.TypeAsync("admin damage give-up --bucket photos --key deleted --yes"));
         Assert.Contains("Done: 1 removed, 1 kept.", await _server.TypeAsync("admin damage give-up --yes"));
@@ -63,6 +65,25 @@ public sealed class LostObjectSpecs : OneServerSpecs
         Assert.Equal(["intact", "saved"], (await after.ListObjectsAsync("photos")).S3Objects.Select(one => one.Key));
         Assert.Equal(Noise.Bytes(Large), await after.BytesAsync("photos", "saved"));
         Assert.Single((await after.ListObjectsAsync("vault")).S3Objects);
+    }
+
+    [Fact]
+    public async Task Copy_made_after_the_backup_should_be_restored_from_the_next_one()
+    {
+        string repository = _server["repository"];
+        await _server.StartAsync(_server["d"]);
+        using AmazonS3Client s3 = _server.Client();
+        await s3.PutBucketAsync("photos");
+        await s3.PutNoiseAsync("photos", "old", Large);
+        await _server.TypeAsync($"admin backup --repository {repository}");
+        await s3.CopyObjectAsync("photos", "old", "photos", "new");
+        await s3.DeleteObjectAsync("photos", "old");
+        await _server.LoseAsync("d", lost: 2);
+
+        Assert.Contains("make a new backup", await _server.TypeAsync($"admin damage restore --from {repository}", exit: 1));
+        await _server.TypeAsync($"admin backup --repository {repository}");
+        await _server.TypeAsync($"admin damage restore --from {repository}");
+        Assert.Equal(Noise.Bytes(Large), await s3.BytesAsync("photos", "new"));
     }
 
     [Fact]
@@ -124,6 +145,15 @@ public sealed class LostObjectSpecs : OneServerSpecs
         await here.PutNoiseAsync("photos", "then", Small);
         await ArrivalAsync(there, "secret", "single", "then");
         Assert.Equal(Noise.Bytes(Large), await there.BytesAsync("photos", "single"));
+
+        // The standby loses an object that the primary has, and the one that the primary has given up.
+        await standby.LoseAsync("d", lost: 2, bytesMin: Large);
+        Assert.Contains("verify --deep", await standby.TypeAsync("admin damage restore --from-replica", exit: 6));
+        Assert.Contains("verify --deep", await standby.TypeAsync("admin damage give-up --yes", exit: 6));
+        await _server.TypeAsync("admin replication verify --deep --wait", exit: null);
+        await standby.WaitForAsync("admin damage list", "Listed: 1 lost.");
+        Assert.Contains("Done: 1 removed.", await standby.TypeAsync("admin damage give-up --on-standby --yes"));
+        Assert.Equal(Noise.Bytes(Large), await there.BytesAsync("photos", "secret"));
     }
 
     private static byte[] PartsBody() => [.. Noise.Bytes(FirstPart), .. Noise.Bytes(FirstPart + 1)];

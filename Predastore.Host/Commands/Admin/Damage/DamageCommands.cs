@@ -129,7 +129,8 @@ internal sealed class DamageCommands(CommandContext context)
 
     private static string Risk(long count, GiveUpRequest request) => $"""
         This gives up {Plural.Count(count, "lost object")} for good, with any parts that can still be read. Rewind cannot undo it.
-        If you still have a disk that was replaced, put it back first: it may make them readable.
+        If you still have disks that were replaced, put them back first, one at a time: they may make the objects readable.
+        Keep each disk that you take out for that until healing has finished, because it has shards of newer objects.
         Replicas and backups are not touched. Locked versions stay listed. An older version of a key becomes the current one.
         """ + (request.AbandonOfflineDisks ? "\nIf an offline disk returns, it will not bring these objects back." : "");
 

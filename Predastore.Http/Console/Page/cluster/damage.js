@@ -30,9 +30,9 @@ const MEANINGS = {
   damaged: ['warn', 'It waits for healing.'],
   'given-up': ['plain', 'A lock keeps it.'],
 };
-const RISK = 'Parts that can still be read are removed too, and rewind cannot undo this. If you still have a disk that was '
-  + 'replaced, put it back first. Replicas and backups are not touched. Locked versions stay listed. An older version of a key '
-  + 'becomes the current one.';
+const RISK = 'Parts that can still be read are removed too, and rewind cannot undo this. If you still have disks that were '
+  + 'replaced, put them back first, one at a time, and keep each disk that you take out until healing has finished. Replicas and '
+  + 'backups are not touched. Locked versions stay listed. An older version of a key becomes the current one.';
 
 /** @param {Page} page */
 export async function damageView(page, state = 'all', after = '') {
