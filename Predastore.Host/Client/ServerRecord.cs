@@ -22,6 +22,12 @@ internal sealed record ServerRecord(Uri Endpoint, string Region, string KeyId, s
 {
     private const string Extension = ".server";
 
+    /// <summary>
+    /// Tells the process from a later one with its ID; null without <c>/proc</c>. The file outlives the server, and then any user
+    /// can listen on its port.
+    /// </summary>
+    public string? Started { get; init; }
+
     /// <summary>The file of the server at an address; null if the environment has no place for it.</summary>
     public static string? PathOf(Func<string, string?> environment, Uri endpoint)
     {
@@ -44,7 +50,8 @@ internal sealed record ServerRecord(Uri Endpoint, string Region, string KeyId, s
             ServerRecord? record = File.Exists(path) && File.ReadLines(path).FirstOrDefault() is { } line
                 ? JsonSerializer.Deserialize(line, ServerRecordJson.Default.ServerRecord)
                 : null;
-            return record is { Endpoint.IsAbsoluteUri: true, Pid: > 0 } && IsRunning(record.Pid) ? record : null;
+            return record is { Endpoint.IsAbsoluteUri: true, Pid: > 0 } && IsRunning(record.Pid)
+                && record.Started == StartOf(record.Pid) ? record : null;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or JsonException)
         {
@@ -59,7 +66,7 @@ internal sealed record ServerRecord(Uri Endpoint, string Region, string KeyId, s
     {
         string directory = Path.GetDirectoryName(Path.GetFullPath(path))!;
         PrivateFile.CreateFolder(directory);
-        string line = JsonSerializer.Serialize(this, ServerRecordJson.Default.ServerRecord);
+        string line = JsonSerializer.Serialize(this with { Started = StartOf(Pid) }, ServerRecordJson.Default.ServerRecord);
         PrivateFile.Replace(path, Encoding.UTF8.GetBytes($"{line}\n{certificate}\n"));
         foreach (string other in Directory.GetFiles(directory, $"{Network()}*{Extension}"))
         {
@@ -73,6 +80,21 @@ internal sealed record ServerRecord(Uri Endpoint, string Region, string KeyId, s
     {
         string? space = OperatingSystem.IsLinux() ? new FileInfo("/proc/self/ns/net").LinkTarget : null;
         return $"{Environment.MachineName}-{string.Concat((space ?? "").Where(char.IsAsciiDigit))}-";
+    }
+
+    // Process.StartTime moves with the clock. The fields follow the name of the program, which may hold anything.
+    private static string? StartOf(int process)
+    {
+        const int StartTicksAt = 19;
+        try
+        {
+            string fields = File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1];
+            return $"{File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()} {fields.Split(' ')[StartTicksAt]}";
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
     }
 
     private static bool IsRunning(int process)

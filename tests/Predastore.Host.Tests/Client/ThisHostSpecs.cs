@@ -104,6 +104,22 @@ public sealed class ThisHostSpecs : CommandSpecs
     }
 
     [Fact]
+    public void Record_should_not_count_for_a_later_process_with_its_id()
+    {
+        Record("http://127.0.0.1:9100", ofUnit: true);
+        Write("data/_predastore/root.key", "S3D_ROOT_USER=generated\nS3D_ROOT_PASSWORD=a-long-secret\n");
+        Assert.Equal("generated http://127.0.0.1:9100/", Describe(Resolve("")));
+
+        using Process later = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true })!;
+        string file = _temp["run/predastore/endpoint.server"];
+        File.WriteAllText(file, File.ReadAllText(file).Replace($"\"pid\":{Environment.ProcessId}", $"\"pid\":{later.Id}"));
+        string refusal = Refusal("");
+        later.StandardInput.Close();
+
+        Assert.Contains("found no server", refusal);
+    }
+
+    [Fact]
     public async Task Cluster_file_of_the_other_unit_should_count_unless_the_server_unit_is_enabled()
     {
         InstallUnit("");
