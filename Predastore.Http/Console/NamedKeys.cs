@@ -42,7 +42,8 @@ internal static class NamedKeys
         {
             try
             {
-                return key is not null && gate.Authenticator.AuthenticateApi(
+                // A key with a generated ID may have got a chosen secret.
+                return key is { Secret.Length: >= KeyActions.SecretCharacters } && gate.Authenticator.AuthenticateApi(
                     "s3", http.Request.Method, target, http.Request.Headers, body, key with { Id = name }).Secret == key.Secret;
             }
             catch (S3Exception error) when (error.Error.Code != S3Error.RequestTimeTooSkewed.Code)

@@ -13,7 +13,9 @@ internal static class KeyActions
     /// <summary>Keys that a user may have. AWS allows two.</summary>
     public const int KeysMax = 100;
 
-    private const int SecretCharacters = 40;
+    /// <summary>The length of a generated secret.</summary>
+    public const int SecretCharacters = 40;
+
     private const string SecretAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
     public static readonly IReadOnlyDictionary<string, IamAction> All = new Dictionary<string, IamAction>

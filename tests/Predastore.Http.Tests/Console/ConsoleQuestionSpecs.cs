@@ -101,6 +101,8 @@ public sealed class ConsoleQuestionSpecs(IamDoor door) : IClassFixture<IamDoor>
         AccessKey first = await door.UserAsync("named");
         IamReply made = await door.DoneAsync("CreateAccessKey", ("UserName", "named"));
         await door.AdminAsync("AddKey", ("UserName", "named"), ("AccessKeyId", "chosen"), ("SecretAccessKey", "password"));
+        await door.AdminAsync(
+            "AddKey", ("UserName", "named"), ("AccessKeyId", "AKIAAAAABBBBCCCCDDDD"), ("SecretAccessKey", "password"));
         var second = new AccessKey(made["AccessKeyId"], made["SecretAccessKey"], first.Account);
 
         Assert.Equal(first.Id, (string?)(await AskAsync(first with { Id = "Named" }, "key", new { }))["id"]);
