@@ -38,7 +38,7 @@ internal static class NodeFeatures
             .. defaults,
             migration,
             new BucketFeature(node, after: [migration]),
-            new EventFeature(node),
+            new EventFeature(node, alerts),
             new ReplicationFeature(node),
             new SiteFeature(node),
             new BackupFeature(node),

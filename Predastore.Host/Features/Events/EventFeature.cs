@@ -3,6 +3,7 @@ using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Problems;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Alerts;
 using Predastore.Http.Admin.Events;
 using Predastore.Http.Minio.Mc;
 using Predastore.Http.Requests;
@@ -11,7 +12,7 @@ using Predastore.Http.Server;
 namespace Predastore.Host.Features.Events;
 
 /// <summary>Sends the events of buckets to their targets.</summary>
-internal sealed class EventFeature(NodeContext context) : NodeFeature
+internal sealed class EventFeature(NodeContext context, IAlertDelivery alerts) : NodeFeature
 {
     private volatile NotifyVariableJob? _start;
 
@@ -23,7 +24,10 @@ internal sealed class EventFeature(NodeContext context) : NodeFeature
     public override IEnumerable<Problem> Problems()
         => context.Node.LeaderRows is { } rows ? EventProblems.Of(rows, TimeProvider.System.GetUtcNow()) : [];
 
-    public override IEnumerable<AdminAction> Actions(Gate gate) => AdminOf(gate).Actions();
+    public override IEnumerable<AdminAction> Actions(Gate gate) => new EventAdmin(gate, TargetAccess.Opener(gate.Masters))
+    {
+        Redirected = new AlertAdmin(gate, alerts).TellRedirectAsync,
+    }.Actions();
 
     public override IEnumerable<Job> Jobs(S3Endpoint gateway)
     {

@@ -30,6 +30,18 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
         AlertActions.Test.By(TestAsync),
     ];
 
+    /// <summary>A new destination of an event target takes the alerts that go through it away from their recipients.</summary>
+    public async Task TellRedirectAsync(TargetRow former, AdminCaller caller)
+    {
+        if (gate.Store.FeatureLevel < Feature.Alerts)
+            return;
+        AlertTargets all = await ReadAsync(CancellationToken.None);
+        if (all.Targets.FirstOrDefault(one => one.EventTarget == former.Name) is not { } user)
+            return;
+        await TellFormerAsync(user, former, $"The event target {former.Name} was changed by {caller.Name}");
+        await delivery.ShareAsync(all, CancellationToken.None);
+    }
+
     private static AlertTargetRow Find(AlertTargets all, string? name)
         => all.Targets.FirstOrDefault(one => one.Connection.Name == name)
             ?? throw new AdminException(AdminFault.NotFound, $"There is no alert target {name}. 's3d admin alert list' shows them.");
@@ -79,13 +91,13 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
         TargetRow? events = former is null ? null : await EventTargetAsync(former, cancel);
         await _rows.ChangeAsync(new Command { ChangeAlertTarget = change }, $"alert target {name}", CancellationToken.None);
         if (former is { Kind: not AlertKind.AlertHeartbeat })
-        {
-            string text = $"The alert target {name} {what}. This address may get no further alerts.";
-            await delivery.NotifyAsync(former, events, "An alert target was changed", text, CancellationToken.None);
-        }
-
+            await TellFormerAsync(former, events, $"The alert target {name} {what}");
         await delivery.ShareAsync(await ReadAsync(cancel), cancel);
     }
+
+    private Task<string?> TellFormerAsync(AlertTargetRow former, TargetRow? events, string change) => delivery.NotifyAsync(
+        former, events, "An alert target was changed", $"{change}. This address may get no further alerts.",
+        CancellationToken.None);
 
     private async Task<string?> SendTestAsync(AlertTargetRow target, CancellationToken cancel) => await delivery.NotifyAsync(
         target, await EventTargetAsync(target, cancel), "Test message",

@@ -55,11 +55,9 @@ public static partial class AlertTargetRows
     /// <summary>True if the rows differ at most in their age, and in how their secrets are wrapped.</summary>
     public static bool AreAlike(AlertTargetRow one, AlertTargetRow other, Shards.Crypto.MasterKeys masters)
     {
-        return Bare(one).Equals(Bare(other))
-            && TargetRows.SecretsOf(one.Connection, masters).Equals(TargetRows.SecretsOf(other.Connection, masters));
+        return Bare(one).Equals(Bare(other)) && TargetRows.DeliverAlike(one.Connection, other.Connection, masters);
 
-        static AlertTargetRow Bare(AlertTargetRow row)
-            => new(row) { CreatedMs = 0, Connection = new(row.Connection) { Secrets = ByteString.Empty } };
+        static AlertTargetRow Bare(AlertTargetRow row) => new(row) { CreatedMs = 0, Connection = null };
     }
 
     private static void ReadMailboxes(AlertTarget target, AlertTargetRow row)

@@ -12,6 +12,9 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
 {
     private readonly AdminRows _rows = new(gate, Feature.Events, "events");
 
+    /// <summary>Called with the former row after a target has got another destination or other credentials.</summary>
+    public Func<TargetRow, AdminCaller, Task> Redirected { get; init; } = (_, _) => Task.CompletedTask;
+
     public IEnumerable<AdminAction> Actions() =>
     [
         EventActions.List.By(ListAsync),
@@ -60,7 +63,13 @@ public sealed class EventAdmin(Gate gate, SinkOpener open)
                 + "Include that account, or change the notifications of the bucket first.");
         string tested = asked.SkipTest ? "" : await RequireWorkingAsync(cluster, target, asked.ConnectOnly, caller, cancel);
         var put = new Command { PutTarget = target };
-        await new AdminRows(gate, CommandLevel.Of(put), "such a target").ChangeAsync(put, $"target {target.Name}", cancel);
+        TargetRow? former = (await gate.ListTargetsAsync(cancel)).Find(one => one.Name == target.Name);
+
+        // A caller that hangs up must not prevent the notice.
+        await new AdminRows(gate, CommandLevel.Of(put), "such a target")
+            .ChangeAsync(put, $"target {target.Name}", CancellationToken.None);
+        if (former is not null && !TargetRows.DeliverAlike(former, target, gate.Masters))
+            await Redirected(former, caller);
         return new EventAnswer(
             $"The target {target.Name} {tested}is saved. Its ARN is {TargetNames.Arn(cluster.Region, target.Name)}");
     }

@@ -35,6 +35,20 @@ public static class TargetRows
     public static TargetSecrets SecretsOf(TargetRow row, Shards.Crypto.MasterKeys masters)
         => TargetSecrets.Parser.ParseFrom(row.Secrets.IsEmpty ? [] : masters.Unwrap(KeyPurpose.StoredSecret, row.Secrets.Span));
 
+    /// <summary>True if the rows differ at most in their queues and accounts, and in how their secrets are wrapped.</summary>
+    public static bool DeliverAlike(TargetRow one, TargetRow other, Shards.Crypto.MasterKeys masters)
+    {
+        return Bare(one).Equals(Bare(other)) && SecretsOf(one, masters).Equals(SecretsOf(other, masters));
+
+        static TargetRow Bare(TargetRow row)
+        {
+            TargetRow bare = new(row) { Secrets = ByteString.Empty, BytesMax = 0, DaysMax = 0, Batch = 0 };
+            bare.Accounts.Clear();
+            bare.MinioSettings.Clear();
+            return bare;
+        }
+    }
+
     /// <summary>The row of a target without its secrets, and those.</summary>
     /// <exception cref="AdminException">The target is not valid.</exception>
     internal static (TargetRow Row, TargetSecrets Secrets) Check(EventTarget target)

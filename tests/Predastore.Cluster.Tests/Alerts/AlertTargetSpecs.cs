@@ -44,6 +44,30 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
         });
 
     [Fact]
+    public Task Recipient_should_be_told_when_its_event_target_is_pointed_elsewhere()
+        => ServerHosts.RunAsync(ClusterShape.One, output, async hosts =>
+        {
+            await using AlertHook hook = await AlertHook.StartAsync(hosts.Network.Host(254));
+            await SetAsync("/bus?token=1");
+            await hosts.Admin.AdminAsync(
+                "alert", "add", "--name", "ops", "--kind", "events", "--event-target", "bus", "--skip-test");
+
+            await SetAsync("/bus?token=1", "--batch", "5");
+            await SetAsync("/bus?token=2");
+            await SetAsync("/elsewhere");
+
+            Assert.Contains("The event target bus was changed by", Assert.Single(Notices("/bus?token=1")));
+            Assert.Single(Notices("/bus?token=2"));
+            Assert.Empty(Notices("/elsewhere"));
+
+            Task SetAsync(string path, params string[] more) => hosts.Admin.AdminAsync(
+                ["events", "set", "--name", "bus", "--kind", "webhook", "--address", hook.Url + path, "--skip-test", .. more]);
+
+            IEnumerable<string> Notices(string path) => hook.Of($"POST {path}")
+                .Where(one => (string?)one!["title"] == "An alert target was changed").Select(one => (string)one!["text"]!);
+        });
+
+    [Fact]
     public Task Targets_should_keep_their_secrets_through_a_key_rotation_and_outlast_their_own_failure()
         => ServerHosts.RunAsync(ClusterShape.Three with { Hocon = Pager.Hocon, LogLevel = "Debug" }, output, async hosts =>
         {
