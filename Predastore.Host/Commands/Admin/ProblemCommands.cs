@@ -27,7 +27,7 @@ internal static class ProblemCommands
         foreach (Problem problem in open.Problems)
         {
             string[] steps = problem.Cause is { } cause
-                ? [$"Caused by: {cause}"]
+                ? [$"Part of: {cause}"]
                 : [$"What to do: {problem.Advice}", $"Next command: {problem.Command}"];
             console.WriteLine();
             console.WriteLine(
