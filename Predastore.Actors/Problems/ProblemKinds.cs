@@ -66,7 +66,7 @@ public static class ProblemKinds
     public static readonly ProblemKind DiskFailed = Add(new(
         "disk-failed", Degraded, "A disk has failed",
         "If the disk was only unmounted, mount it again. Otherwise mount an empty disk at the same path, make the user of the "
-            + "server its owner, and confirm the replacement.",
+            + "server its owner, and only if the failure stays, confirm the replacement with 's3d admin disk renew --id DISK'.",
         "s3d admin disk list", "disks.md#replace-a-failed-disk"));
 
     public static readonly ProblemKind DiskFull = Add(new(

@@ -9,17 +9,18 @@ namespace Predastore.Host.Commands;
 /// <summary>Flags that take a duration, like <c>100ms</c>. All of them use <see cref="DurationText"/>.</summary>
 internal static class DurationOption
 {
-    /// <summary>A flag of at most one day. It needs the unit, because <c>--slower 500</c> could mean ms as well as s.</summary>
-    public static Option<TimeSpan?> Create(string name, string description) => new(name)
+    /// <summary>It needs the unit, because <c>--slower 500</c> could mean ms as well as s.</summary>
+    public static Option<TimeSpan?> Create(string name, string description, int daysMax = 1) => new(name)
     {
         Description = description,
         HelpName = "TIME",
         CustomParser = result =>
         {
             string text = result.Tokens[0].Value;
-            if (DurationText.TryParse(text, out TimeSpan duration) && duration <= TimeSpan.FromDays(1))
+            if (DurationText.TryParse(text, out TimeSpan duration) && duration <= TimeSpan.FromDays(daysMax))
                 return duration;
-            result.AddError($"{name} {text} is not a duration of at most 24h; write {DurationText.Syntax}");
+            string limit = daysMax == 1 ? "24h" : $"{daysMax}d";
+            result.AddError($"{name} {text} is not a duration of at most {limit}; write {DurationText.Syntax}");
             return null;
         },
     };

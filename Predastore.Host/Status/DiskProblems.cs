@@ -37,7 +37,7 @@ internal static class DiskProblems
     {
         // A disk that holds nothing yet takes no redundancy away. The figures raise the severity of the others.
         Problem Failed(string message) => DiskFailed.OfDisk(status, disk.Id, $"Disk {disk.Id} has {message}")
-            with { Severity = Severity.Warning, Command = $"s3d admin disk renew --id {disk.Id}" };
+            with { Severity = Severity.Warning };
 
         if (disk.Failure.Length > 0)
             return Failed($"failed: {disk.Failure}");

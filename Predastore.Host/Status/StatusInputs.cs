@@ -58,6 +58,10 @@ internal sealed record StatusInputs
     /// <summary>The sums of the rewind history; null in the same cases.</summary>
     public RewindTotals? Rewind { get; init; }
 
+    /// <summary>False if a query of the metadata has failed or was too slow, so that problems may be missing.</summary>
+    public bool IsComplete => Rows?.Cluster?.FeatureLevel is { } level
+        && (Replication is not null || level < Feature.Links) && (Rewind is not null || level < Feature.Rewind);
+
     public required DateTimeOffset Now { get; init; }
 
     /// <summary>The replica that knows most of the group: the newest leader, else whoever has committed most.</summary>

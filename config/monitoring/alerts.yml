@@ -155,7 +155,7 @@ groups:
           severity: critical
         annotations:
           summary: "A disk has failed: {{ $labels.subject }}"
-          description: "If the disk was only unmounted, mount it again. Otherwise mount an empty disk at the same path, make the user of the server its owner, and confirm the replacement. Next: s3d admin disk list"
+          description: "If the disk was only unmounted, mount it again. Otherwise mount an empty disk at the same path, make the user of the server its owner, and only if the failure stays, confirm the replacement with 's3d admin disk renew --id DISK'. Next: s3d admin disk list"
 
       - alert: PredastoreDiskFull
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disk-full"}[2m])) == 1

@@ -15,9 +15,21 @@ internal static class ProblemCommands
     public static Command Create(CommandContext context) => new("problem", "List and acknowledge problems, and show past ones.")
     {
         context.Verb(ProblemActions.List, ShowOpen),
-        context.Verb(ProblemActions.Acknowledge, ShowAcknowledged),
+        Acknowledge(context),
         context.Verb(ProblemActions.History, ShowPast),
     };
+
+    private static Command Acknowledge(CommandContext context)
+    {
+        Option<TimeSpan?> length = DurationOption.Create("--for", "How long, like 4h or 7d. 0s takes it back.", daysMax: 365);
+        length.Required = true;
+        return context.Verb(ProblemActions.Acknowledge, ShowAcknowledged, verb => verb with
+        {
+            Options = [length],
+            Adjust = (flags, request)
+                => request with { Seconds = (long)Math.Ceiling(flags.GetValue(length)!.Value.TotalSeconds) },
+        });
+    }
 
     private static void ShowOpen(IAnsiConsole console, OpenProblems open)
     {

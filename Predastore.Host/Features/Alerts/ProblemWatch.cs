@@ -66,7 +66,7 @@ internal sealed class ProblemWatch(NodeContext context, ProblemTracker tracker, 
             problems.Keep(targets);
 
         var seen = new Observation(
-            status.Problems!, [.. status.Nodes.Select(one => one.Node).Except(inputs.Reports.Keys)], inputs.Rows is not null);
+            status.Problems!, [.. status.Nodes.Select(one => one.Node).Except(inputs.Reports.Keys)], inputs.IsComplete);
         problems.Change(log => tracker.Observe(log, seen, elapsed, time.GetUtcNow().ToUnixTimeMilliseconds()));
         _last = new Watched(status.Health, seen);
         await sender.SendAsync(status, seen, mayBeCopy: inputs.Rows?.Holds is { PausesJobs: true }, cancel);

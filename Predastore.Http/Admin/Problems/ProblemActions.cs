@@ -22,8 +22,6 @@ public static class ProblemActions
         [
             new("--code CODE", "The code of the problem, such as disk-failed.") { IsRequired = true },
             new("--subject NAME", "Only the problem of this subject. Default: all with that code.") { RefusesEmpty = true },
-            new("--for SECONDS", "How long, also with a unit such as 4h or 7d, and at most 365d. 0 takes it back.", "seconds")
-            { IsRequired = true },
         ],
         Examples = ["problem acknowledge --code disk-failed --subject host2:/mnt/disk2 --for 3d"],
     };

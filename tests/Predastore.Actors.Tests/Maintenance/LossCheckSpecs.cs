@@ -5,7 +5,7 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-public sealed class LossCheckSpecs : IAsyncLifetime
+public sealed class LossCheckSpecs : IAsyncLifetime, IAsyncDisposable
 {
     private const int Size = 300_000;
 
@@ -21,7 +21,9 @@ public sealed class LossCheckSpecs : IAsyncLifetime
         _row = await _fixture.PutAsync("key", Size);
     }
 
-    public Task DisposeAsync() => _fixture.DisposeAsync().AsTask();
+    public ValueTask DisposeAsync() => _fixture.DisposeAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
     [Fact]
     public async Task Failed_heal_should_find_the_loss_and_then_cost_nothing_until_the_data_may_be_back()

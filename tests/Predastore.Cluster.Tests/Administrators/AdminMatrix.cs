@@ -13,7 +13,7 @@ internal sealed class AdminMatrix(Person root)
         "recovery/status", "remote/list", "replica/list", "replication/status", "rewind/status", "site/status", "storage/list",
         "trace/watch", "traffic", "upgrade/status", "usage/list", "usage/noncurrent", "mc GET datausageinfo",
         "mc GET get-bucket-quota", "mc GET info", "mc GET list-remote-targets", "mc GET trace", "compression/status",
-        "alert/list", "problem/history", "problem/list",
+        "alert/list", "problem/history", "problem/list", "history", "node/list", "support/cluster", "support/node",
     ];
 
     private static readonly string[] Operating =
@@ -21,7 +21,7 @@ internal sealed class AdminMatrix(Person root)
         .. Monitoring, "backup/accept",
         "backup/resume", "census", "code/set", "node/add", "node/maintenance", "node/remove", "replica/add", "replica/promote",
         "replica/remove", "replica/replace", "storage/add", "storage/drain", "storage/remove", "storage/renew", "storage/replace",
-        "storage/scrub", "upgrade/finish", "problem/acknowledge",
+        "storage/scrub", "upgrade/finish", "problem/acknowledge", "damage/list", "mc POST service",
     ];
 
     private readonly Dictionary<string, (Person Caller, string[] Open)> _rows = new()

@@ -30,8 +30,11 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
 
         string message = await pager.StartedAsync("disk-failed", _server["disk4"]);
         Assert.Contains("mount an empty disk at the same path", message);
-        Hosts.Keep(SmallDisk.Mount(Regex.Match(message, @"\A[^:]+:(/[^:]+):").Groups[1].Value, DiskBytes));
-        Assert.Equal(0, (await pager.FollowAsync(message)).ExitCode);
+        GroupCollection name = Regex.Match(message, @"\A([^:]+:(/[^:]+)):").Groups;
+        Assert.Contains(name[1].Value, (await pager.FollowAsync(message)).Output);
+        Hosts.Keep(SmallDisk.Mount(name[2].Value, DiskBytes));
+        await Hosts.Admin.AdminAsync(
+            [.. Regex.Match(message, "'s3d admin ([^']+) DISK'").Groups[1].Value.Split(' '), name[1].Value]);
         await pager.EndedAsync("disk-failed");
     }
 

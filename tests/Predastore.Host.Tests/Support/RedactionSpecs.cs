@@ -13,7 +13,7 @@ using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Support;
 
-public sealed partial class RedactionSpecs
+public sealed partial class RedactionSpecs : IDisposable
 {
     private const string Key = "payroll/secret-plan.pdf", Time = "2000-01-01T00:00:00.000Z ";
 
@@ -22,6 +22,8 @@ public sealed partial class RedactionSpecs
     private readonly RecentLog _log = new(new FakeTimeProvider());
 
     private string[] Lines => _log.ToText(Names).Split('\n')[1..^1];
+
+    public void Dispose() => _log.Dispose();
 
     [Fact]
     public void Log_should_keep_fixed_words_numbers_known_names_and_reasons()
