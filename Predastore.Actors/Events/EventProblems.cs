@@ -20,8 +20,10 @@ public static class EventProblems
             yield return ProblemKinds.RecoveryWaiting.Of(
                 "events",
                 $"The event targets {string.Join(", ", paused)} have been paused since the restore: "
-                + "run 's3d admin events resume'.")
-                with { Command = "s3d admin events resume" };
+                + "run 's3d admin events resume'.") with
+            {
+                Command = "s3d admin events resume",
+            };
         }
 
         foreach (OutboxState late in all.Where(

@@ -65,8 +65,10 @@ internal static class SiteProblems
         {
             const string Resume = "s3d admin replication resume";
             yield return ReplicationPaused.Of(
-                site, $"Buckets whose replication to the standby is paused: {view.Progress.Paused}. '{Resume}' resumes it.")
-                with { Command = Resume };
+                site, $"Buckets whose replication to the standby is paused: {view.Progress.Paused}. '{Resume}' resumes it.") with
+            {
+                Command = Resume,
+            };
         }
 
         if (row.Role != SiteRole.SiteNone && SiteDifference.All(view).Warning() is { } differences)

@@ -86,7 +86,9 @@ internal sealed class RecoverCommand(CommandContext context)
             throw Usage("the cluster file has the addresses; remove --hosts");
         request = request with
         {
-            ServerDirectories = words, AcceptsLoss = result.GetValue(_yes), InstallsKey = result.GetValue(_installKey),
+            ServerDirectories = words,
+            AcceptsLoss = result.GetValue(_yes),
+            InstallsKey = result.GetValue(_installKey),
         };
         if (request.InstallsKey && (hasFile || request.Paths.Of(NodeSetting.MasterKeyFiles) is []))
             throw Usage("--install-key needs the directories of 's3d server', and --encryption-key-file");

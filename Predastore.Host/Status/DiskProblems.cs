@@ -36,8 +36,10 @@ internal static class DiskProblems
     private static Problem? Of(ClusterStatus status, StorageReport disk, StatusInputs inputs)
     {
         // A disk that holds nothing yet takes no redundancy away. The figures raise the severity of the others.
-        Problem Failed(string message) => DiskFailed.OfDisk(status, disk.Id, $"Disk {disk.Id} has {message}")
-            with { Severity = Severity.Warning };
+        Problem Failed(string message) => DiskFailed.OfDisk(status, disk.Id, $"Disk {disk.Id} has {message}") with
+        {
+            Severity = Severity.Warning,
+        };
 
         if (disk.Failure.Length > 0)
             return Failed($"failed: {disk.Failure}");

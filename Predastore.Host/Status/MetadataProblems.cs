@@ -26,8 +26,10 @@ internal static class MetadataProblems
                 + $"{members.Voters.Length} voters, and reaches {reached}. Start the others: node {string.Join(", ", missing)} "
                 + $"({string.Join(", ", missing.Select(status.NameOfNode))}). "
                 + "If their metadata is lost for good, stop a surviving host and run 's3d recover' on it.")
-            : NoLeader.Of(OfMetadata, "The metadata group does not respond: nothing can be read or written.")
-                with { Severity = Severity.Warning };
+            : NoLeader.Of(OfMetadata, "The metadata group does not respond: nothing can be read or written.") with
+            {
+                Severity = Severity.Warning,
+            };
     }
 
     public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
@@ -56,8 +58,11 @@ internal static class MetadataProblems
                 // A witness waits by design while the number of voters is odd without it.
                 bool isSpare = replica.Role is ReplicaRoles.Waiting && map.StoragesOf(node).Count == 0
                     && inputs.Members.Voters.Length is >= 3 and int voters && voters % 2 == 1;
-                yield return ReplicaWaiting.OfHost(status, node, message)
-                    with { Command = add, Severity = isSpare ? Severity.Notice : Severity.Warning };
+                yield return ReplicaWaiting.OfHost(status, node, message) with
+                {
+                    Command = add,
+                    Severity = isSpare ? Severity.Notice : Severity.Warning,
+                };
             }
         }
     }

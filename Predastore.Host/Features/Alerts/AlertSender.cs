@@ -34,15 +34,17 @@ internal sealed partial class AlertSender(
         => from one in _attempts.OrderBy(one => one.Key, StringComparer.Ordinal)
            where one.Value.Error is not null
            select ProblemKinds.AlertsFail.Of(
-               SubjectOf(one.Key), $"it cannot send to the alert target {one.Key}: {one.Value.Error}")
-               with { Command = $"s3d admin alert test --name {one.Key}" };
+               SubjectOf(one.Key), $"it cannot send to the alert target {one.Key}: {one.Value.Error}") with
+           {
+               Command = $"s3d admin alert test --name {one.Key}",
+           };
 
     /// <summary>Another node watches now.</summary>
     public void Forget() => _attempts.Clear();
 
     /// <param name="status">For the messages.</param>
     /// <param name="seen">Its problems.</param>
-    /// <param name="mayBeCopy">True if the store may be a test copy, whose heartbeat would hide the death of the real one.</param>
+    /// <param name="mayBeCopy">True if the store may be a test copy, whose heartbeat would hide the original's death.</param>
     /// <param name="cancel">Ends when the node stops.</param>
     public Task SendAsync(ClusterStatus status, Observation seen, bool mayBeCopy, CancellationToken cancel)
     {

@@ -44,7 +44,8 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
 
     private static AlertTargetRow Find(AlertTargets all, string? name)
         => all.Targets.FirstOrDefault(one => one.Connection.Name == name)
-            ?? throw new AdminException(AdminFault.NotFound, $"There is no alert target {name}. 's3d admin alert list' shows them.");
+            ?? throw new AdminException(
+                AdminFault.NotFound, $"There is no alert target {name}. 's3d admin alert list' shows them.");
 
     private async Task<AlertResult> AddAsync(AlertTargetChange asked, AdminCaller caller, CancellationToken cancel)
     {

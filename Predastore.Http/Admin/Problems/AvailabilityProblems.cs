@@ -61,8 +61,10 @@ public static class AvailabilityProblems
 
         if (spare == 0 && raft.VotersReachable < raft.Voters)
         {
-            yield return VotersMissing.Of(OfMetadata, $"{reached}, so one more failure stops all requests.")
-                with { Severity = Severity.Critical };
+            yield return VotersMissing.Of(OfMetadata, $"{reached}, so one more failure stops all requests.") with
+            {
+                Severity = Severity.Critical,
+            };
         }
         else if (spare > 0 && raft.VotersReachable < raft.Voters)
         {

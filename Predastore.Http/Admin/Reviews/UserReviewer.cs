@@ -106,7 +106,8 @@ internal sealed class UserReviewer(Gate gate, TimeSpan pageTime)
     {
         var list = new ListIdentities
         {
-            Kind = IdentityType.IdentityRole, Account = caller.Principal.Account,
+            Kind = IdentityType.IdentityRole,
+            Account = caller.Principal.Account,
             AllAccounts = gate.Store.FeatureLevel >= Feature.SessionFacts,
         };
         List<string> roles = [];

@@ -57,7 +57,8 @@ public sealed class RecoverSpecs : HostsSpecs
         await Wait.UntilAsync(async () => !await _hosts.IsReadyAsync(3), ServerHosts.Limit, "the loss of the quorum");
         Dictionary<string, string> ann = new()
         {
-            ["AWS_ACCESS_KEY_ID"] = Regex.Match(key, @"AKIA\w+").Value, ["AWS_SECRET_ACCESS_KEY"] = "never checked",
+            ["AWS_ACCESS_KEY_ID"] = Regex.Match(key, @"AKIA\w+").Value,
+            ["AWS_SECRET_ACCESS_KEY"] = "never checked",
         };
         CommandResult[] named = await Task.WhenAll(((string[])["status", "admin node list"]).Select(
             line => S3dProcess.RunAsync([.. line.Split(' '), "--endpoint", _hosts.Url(3)], ann)));
