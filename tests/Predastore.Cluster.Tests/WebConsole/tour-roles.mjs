@@ -81,7 +81,8 @@ async function arriveReadOnly(name, isUser = false) {
   const buttons = await arrive(name, 'Health', [...STORAGE, ...isUser ? ['My keys'] : [], ...CLUSTER]);
   const ofKeys = isUser ? ['New key', 'Deactivate', `Delete ${name}`] : [];
   assert.deepEqual(
-    buttons.filter(label => !label.startsWith('Copy') && !ofKeys.includes(label)), ['Check again', 'Pause', 'Refresh']);
+    buttons.filter(label => !label.startsWith('Copy') && !ofKeys.includes(label)),
+    ['Check again', 'Earlier', 'Pause', 'Refresh']);
 }
 
 await run({
