@@ -97,8 +97,9 @@ internal static class RouteCases
     /// <summary>The answer that a claim on a route must get: status and code.</summary>
     public static (int Status, string Code) Expected(Route route, Claim claim, string? payload) => claim switch
     {
-        // Without an Origin, this is the health check of HAProxy.
-        _ when route is { Operation: S3Operation.Preflight, Scope: RouteScope.Service } => (200, ""),
+        // Without an Origin and a query, this is the health check of HAProxy.
+        not (Claim.PresignedInvented or Claim.PresignedUnsigned or Claim.OtherAccountPresigned or Claim.HeaderAndQuery)
+            when route is { Operation: S3Operation.Preflight, Scope: RouteScope.Service } => (200, ""),
 
         // Browsers ask without credentials, so nobody looks at them.
         _ when route.Operation == S3Operation.Preflight => (400, "BadRequest"),
