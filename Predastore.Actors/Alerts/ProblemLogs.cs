@@ -58,6 +58,9 @@ public static class ProblemLogs
         Episode merged = one.Clone();
         merged.EndedMs = Math.Max(one.EndedMs, other.EndedMs);
         (merged.IsDue, merged.IsDuplicate) = (one.IsDue || other.IsDue, one.IsDuplicate || other.IsDuplicate);
+        int order = one.Text.Revision.CompareTo(other.Text.Revision);
+        merged.Subject =
+            (order == 0 ? string.CompareOrdinal(one.Subject, other.Subject) : order) >= 0 ? one.Subject : other.Subject;
         merged.Text = Newer(one.Text, other.Text, text => text.Revision);
         merged.Acknowledgement = Newer(one.Acknowledgement, other.Acknowledgement, given => given.Revision);
         merged.Sent.Clear();

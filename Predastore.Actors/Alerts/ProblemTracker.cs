@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Predastore.Actors.Problems;
 
 namespace Predastore.Actors.Alerts;
@@ -15,6 +16,9 @@ public sealed record Observation(IReadOnlyList<Problem> Problems, IReadOnlyColle
             Severity = Severity.Worst(same.Select(one => one.Severity)),
             Message = string.Join(' ', same.Select(one => one.Message)),
         });
+
+    /// <summary>The names of the nodes, with which the subjects of their problems begin.</summary>
+    public IReadOnlyDictionary<uint, string> Names { get; init; } = ReadOnlyDictionary<uint, string>.Empty;
 
     /// <summary>Null if the problem of the episode was not seen.</summary>
     public Problem? Find(Episode episode) => ByKey.GetValueOrDefault((episode.Code, episode.Subject));
@@ -55,7 +59,7 @@ public sealed class ProblemTracker(TimeSpan delay, Func<ulong> newId)
     {
         // A node that has not watched for a while must not count that time.
         TimeSpan step = elapsed < 2 * SlowPause ? elapsed : TimeSpan.Zero;
-        List<Episode> episodes = [.. WithoutDuplicates(log.Episodes, nowMs)];
+        List<Episode> episodes = [.. WithoutDuplicates(log.Episodes.Select(one => Renamed(one, seen)), nowMs)];
         HashSet<(string, string)> open = [.. episodes.Where(one => one.IsOpen).Select(one => (one.Code, one.Subject))];
         episodes.AddRange(seen.ByKey.Where(one => !open.Contains(one.Key)).Take(Math.Max(0, ProblemLogs.OpenMax - open.Count))
             .Select(one => Episode.Of(newId(), one.Value, nowMs)));
@@ -67,6 +71,17 @@ public sealed class ProblemTracker(TimeSpan delay, Func<ulong> newId)
         Episode[] next = [.. episodes.Select(one => one.IsOpen ? Next(one, seen, early, IsFlapping(one, episodes)) : one)];
         IsUrgent = next.Any(one => one.IsOpen && (Left(one, seen) <= delay || _timings[one.Id].Absent <= _unit));
         return next.SequenceEqual(log.Episodes) ? log : log.With(next).Pruned(nowMs);
+    }
+
+    // A container gets another host name each time that it is created, and its problems go on.
+    private static Episode Renamed(Episode episode, Observation seen)
+    {
+        if (!episode.IsOpen || seen.Find(episode) is not null || !seen.Names.TryGetValue(episode.Text.Node, out string? name))
+            return episode;
+        string subject = name + episode.Subject[(episode.Subject.IndexOf(':') is >= 0 and int at ? at : ^0)..];
+        return seen.ByKey.ContainsKey((episode.Code, subject))
+            ? new Episode(episode) { Subject = subject, Text = new(episode.Text) { Revision = episode.Text.Revision + 1 } }
+            : episode;
     }
 
     // Both sides of a partition open an episode for the same problem.

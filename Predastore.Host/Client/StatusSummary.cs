@@ -14,6 +14,8 @@ namespace Predastore.Host.Client;
 /// </summary>
 internal static class StatusSummary
 {
+    private const int NamedDisksMax = 4;
+
     public static void Write(IAnsiConsole console, ClusterStatus status, bool isVerbose)
     {
         console.MarkupLineInterpolated($"health: [bold]{status.Health}[/]");
@@ -71,12 +73,14 @@ internal static class StatusSummary
         };
     }
 
-    // Disks that are not ok are named, because the commands that repair them take their IDs.
+    // Disks that are not ok are named, as the commands that repair them take them. The names of a whole host would not fit.
     private static string Disks(IEnumerable<StorageStatus> disks)
     {
         IEnumerable<string> states = Present(disks).GroupBy(disk => disk.State).OrderBy(state => state.Key != DiskStates.Ok)
             .Select(state => $"{state.Count()} {state.Key}"
-                + (state.Key == DiskStates.Ok ? "" : $" (ID {string.Join(", ", state.Select(disk => disk.Id))})"));
+                + (state.Key == DiskStates.Ok ? ""
+                    : state.Count() <= NamedDisksMax ? $" ({string.Join(", ", state.Select(disk => disk.Name))})"
+                    : $" (ID {string.Join(", ", state.Select(disk => disk.Id))})"));
         return string.Join(", ", states.DefaultIfEmpty("none"));
     }
 

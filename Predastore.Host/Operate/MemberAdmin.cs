@@ -2,7 +2,6 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Reconciliation;
 using Predastore.Host.Plans;
-using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Migration.Volume;
@@ -24,7 +23,6 @@ internal sealed class MemberAdmin(CurrentCluster current, ClusterNode node)
 
     public IEnumerable<AdminAction> Actions() =>
     [
-        NodeActions.List.By(async cancel => NodeListing.Of(await new NodeStatusSource(current, node).GetAsync(cancel))),
         NodeActions.Add.By(AddAsync),
         NodeActions.Remove.By(RemoveAsync),
     ];

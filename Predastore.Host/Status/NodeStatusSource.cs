@@ -21,6 +21,10 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
 
     public async Task<ClusterStatus> GetAsync(CancellationToken cancel) => (await ReadAsync(TimeSpan.Zero, cancel)).Status;
 
+    /// <summary>For a caller that does not show what fills the disks. It reuses any earlier measurement of that.</summary>
+    public async Task<ClusterStatus> GetWithoutSurveyAsync(CancellationToken cancel)
+        => (await ReadAsync(TimeSpan.MaxValue, cancel)).Status;
+
     /// <param name="surveyAgeMax">How old the measurement of the directories may be, while no disk lacks space.</param>
     /// <param name="cancel">Ends the wait.</param>
     public async Task<(ClusterStatus Status, StatusInputs Inputs)> ReadAsync(TimeSpan surveyAgeMax, CancellationToken cancel)

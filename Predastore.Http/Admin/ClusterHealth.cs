@@ -16,7 +16,7 @@ public static class ClusterHealth
     public const string Warning = Severity.Warning, Degraded = Severity.Degraded, Critical = Severity.Critical, Down = Severity.Down;
 
     /// <summary>All words, the best first.</summary>
-    public static IReadOnlyList<string> Words { get; } = [Ok, Warning, Degraded, Critical, Down];
+    public static IReadOnlyList<string> Words { get; } = [Ok, .. Severity.Words.Skip(1)];
 
     /// <summary>True if a cluster is as bad as a word says, or worse.</summary>
     public static bool IsAtLeast(string health, string limit) => Rank(health) >= Rank(limit);
@@ -82,5 +82,5 @@ public static class ClusterHealth
         ring.ShardsPerZone ?? int.MaxValue, zone.CountBy(disk => disk.Node).Sum(node => Math.Min(ring.ShardsPerNode ?? int.MaxValue, node.Value))));
 
     /// <summary>From 0 for ok.</summary>
-    public static int Rank(string word) => Words.TakeWhile(known => known != word).Count();
+    public static int Rank(string word) => word == Ok ? 0 : Severity.Rank(word);
 }

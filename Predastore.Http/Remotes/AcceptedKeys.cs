@@ -6,6 +6,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
 using Predastore.Http.Requests;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Remotes;
 
@@ -31,12 +32,12 @@ internal sealed class AcceptedKeys(Gate gate)
         IReadOnlyList<string> buckets = request.Buckets ?? [];
         RemoteRows.RequireName(request.Name);
         RemoteRows.RequirePatterns(buckets);
-        RemoteRows.Require(!request.Site || buckets.Count == 0, "--site is for all buckets, so omit --bucket.");
-        RemoteRows.Require(request.AheadUntil?.ToUnixTimeMilliseconds() is not < 0, "--ahead-until must be a time after 1970.");
+        Require(!request.Site || buckets.Count == 0, "--site is for all buckets, so omit --bucket.");
+        Require(request.AheadUntil?.ToUnixTimeMilliseconds() is not < 0, "--ahead-until must be a time after 1970.");
         ReplicationPage all = await AllAsync(cancel);
         ReplicationKeyRow? existing = all.Keys.FirstOrDefault(key => key.Name == request.Name);
         bool hasScope = request.Site || buckets.Count > 0;
-        RemoteRows.Require(
+        Require(
             hasScope || (existing is not null && request is { AheadUntil: not null, Deletes: false, Restores: false }),
             "Specify the scope of the key: --bucket for some buckets, or --site for the other site.");
         if (hasScope && existing is not null && existing.Site != request.Site)

@@ -7,6 +7,7 @@ using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Sites;
 using Predastore.Http.Iam;
 using Predastore.Http.Requests;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Remotes;
 
@@ -57,13 +58,13 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
             _ => Change.Policy,
         };
         bool hasKey = request is { KeyId: not null, Secret: not null };
-        RemoteRows.Require(
+        Require(
             change switch { Change.Address => hasKey && request.Address is not null, Change.Key => hasKey, _ => true },
             "Give --address, --key-id and --secret-file together. To replace only the key, give --key-id and --secret-file.");
-        RemoteRows.Require(
+        Require(
             change != Change.Policy || request is { Bucket: null, SkipTest: false },
             "--bucket and --skip-test are for the test of a new address or key.");
-        RemoteRows.Require(
+        Require(
             request is not ({ SkipTest: true, Bucket: not null } or { Bucket: "" }),
             "--bucket needs a name, and cannot be combined with --skip-test.");
         return change;
@@ -107,7 +108,7 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
             caller.Require(MigrationActions.Start.Name);
         RemoteRow row = parsed ?? existing?.Clone() ?? throw new AdminException(
             AdminFault.NotFound, $"There is no remote {request.Name}. A new one needs --address, --key-id and --secret-file.");
-        RemoteRows.Require(!VolumeRemote.Is(row), $"{VolumeRemote.OnlyAtStart} It has no key and no options.");
+        Require(!VolumeRemote.Is(row), $"{VolumeRemote.OnlyAtStart} It has no key and no options.");
         if (change == Change.Key)
             RemoteRows.SetKey(row, request, gate.Masters);
         RemoteRows.SetOptions(row, request, existing ?? row, gate.Masters);
@@ -199,7 +200,7 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
 
     private async Task TestReplicationKeyAsync(RemoteRow row, string? bucket, CancellationToken cancel)
     {
-        RemoteRows.Require(bucket is null, "--bucket is for an S3 key. With this key a bucket is tested when its rule is set.");
+        Require(bucket is null, "--bucket is for an S3 key. With this key a bucket is tested when its rule is set.");
         try
         {
             await testReplicationKey(row, cancel);

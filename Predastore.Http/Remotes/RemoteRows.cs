@@ -9,6 +9,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Remotes;
 
@@ -113,12 +114,6 @@ internal static class RemoteRows
         Require(
             patterns.All(one => one is not null && BucketPattern.IsValid(one)),
             "A bucket pattern must be 1 to 63 lower-case letters, digits, dots, hyphens and asterisks, like photos-*.");
-    }
-
-    public static void Require([DoesNotReturnIf(false)] bool condition, string rule)
-    {
-        if (!condition)
-            throw new AdminException(AdminFault.Invalid, rule);
     }
 
     private static Uri? OriginOf(string? address) => Urls.TryParse(address ?? "", out Uri? url) && url.Host.Length <= NameCharsMax

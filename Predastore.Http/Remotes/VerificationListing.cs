@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Predastore.Actors.Migration;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Remotes;
 
@@ -57,8 +58,6 @@ internal sealed class VerificationListing(RemoteStore store, string bucket)
 
         return PageOf(page, cursor, string.Join('\0', stack));
     }
-
-    private static string? OrNull(string text) => text.Length > 0 ? text : null;
 
     // A store that lists directory by directory reaches "logs.txt" and "logs-old/" after "logs/", although they sort before it.
     // If a page ends inside "logs/", its marker skips them. This returns the prefixes of such keys: "logs." and "logs-".

@@ -32,7 +32,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
     private readonly TokenBucket _bucket = new(parts.Time);
     private readonly Lock _lock = new();
     private readonly ScrubState _state = cursor.Read();
-    private long _saved = parts.Time.GetTimestamp();
+    private long _saved = parts.Time.GetTimestamp(), _passes;
 
     // The pass covers all shards up to this commit, wherever compaction moves them. After a restart it covers some more.
     private ulong _sequenceEnd = store.CommitSequence;
@@ -98,13 +98,14 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
         }
 
         ScrubState at;
+        long pass;
         lock (_lock)
         {
             if (!_state.Running && !IsDue())
                 return false;
             if (!_state.Running)
                 Begin(urgent: false);
-            at = _state.Clone();
+            (at, pass) = (_state.Clone(), _passes);
         }
 
         parts.Pace.Touch();
@@ -113,8 +114,8 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
             : await WalkAsync(at, storage, cancel).ConfigureAwait(false);
         lock (_lock)
         {
-            // A pass that was begun anew meanwhile stands at its start.
-            if ((_state.Reads, _state.Segment, _state.Offset, _state.Partition) == (at.Reads, at.Segment, at.Offset, at.Partition))
+            // A pass that was begun anew meanwhile must read these shards again, even if both passes stood at their start.
+            if (pass == _passes)
                 advance();
         }
 
@@ -188,6 +189,7 @@ internal sealed class ScrubWork(MaintenanceParts parts, uint storageId, SegmentS
 
     private void Begin(bool urgent)
     {
+        _passes++;
         _state.Running = true;
         _state.Urgent = urgent;
         _state.BeganMs = parts.Time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -15,6 +15,12 @@ internal static class AdminDialog
     /// <summary>It has the flags that the contract declares, and these options.</summary>
     public static Command Command<TRequest, TAnswer>(
         CommandContext context, string name, AdminContract<TRequest, TAnswer> action, Option[] options, Work<TRequest> run)
+        => Command(context, name, action, options, _ => run);
+
+    /// <summary>The same. <paramref name="prepare"/> reads the options first, so a wrong one is reported before any file.</summary>
+    public static Command Command<TRequest, TAnswer>(
+        CommandContext context, string name, AdminContract<TRequest, TAnswer> action, Option[] options,
+        Func<ParseResult, Work<TRequest>> prepare)
     {
         Option<bool> json = CommonOptions.Json();
         var command = new Command(name, action.Description);
@@ -23,7 +29,7 @@ internal static class AdminDialog
             command.Options.Add(option);
         var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => CommandLine.GuardAsync(context, ()
-            => run(target.Read(flags, context), flags.GetValue(json), declared.Read<TRequest>(flags), flags, cancel)));
+            => prepare(flags)(target.Read(flags, context), flags.GetValue(json), declared.Read<TRequest>(flags), flags, cancel)));
         return command;
     }
 

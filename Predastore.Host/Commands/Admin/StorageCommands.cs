@@ -32,8 +32,8 @@ internal static class StorageCommands
     private static void ShowScrub(IAnsiConsole console, ScrubStart scrub)
     {
         console.MarkupLineInterpolated($"Scrub started on disks {string.Join(", ", scrub.Ids)}");
-        if (scrub.NotStarted is [_, ..] missed)
-            console.MarkupLineInterpolated($"[yellow]! Not started on disks {string.Join(", ", missed)}: see 's3d status'.[/]");
+        if (scrub.NotStarted is [_, ..])
+            console.MarkupLineInterpolated($"[yellow]! {SafeText.Line(scrub.Message!)}[/]");
     }
 
     private static void ShowList(IAnsiConsole console, StorageList list)

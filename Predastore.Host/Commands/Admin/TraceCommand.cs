@@ -67,8 +67,15 @@ internal static class TraceCommand
 
     private static string Coverage(WatchAnswer answer) => answer.Nodes.Count == 0
         ? throw new StartupException("too many traces are running; stop one, and try again after 15 seconds", ExitCode.Refused)
-        : $"Tracing node {string.Join(", ", answer.Nodes)}."
-            + (answer.Silent.Count == 0 ? "" : $" Node {string.Join(", ", answer.Silent)} is not responding, or the cluster upgrade is not finished.");
+        : $"Tracing node {Named(answer, answer.Nodes)}."
+            + (answer.Silent.Count == 0 ? "" : $" Node {Named(answer, answer.Silent)} is not responding, or the cluster upgrade is not finished.");
+
+    private static string Named(WatchAnswer answer, IEnumerable<uint> nodes)
+        => string.Join(", ", nodes.Select(node => $"{node}{NameOf(answer.NodeNames, node)}"));
+
+    // An older node sends no names.
+    private static string NameOf(IReadOnlyDictionary<uint, string> names, uint number)
+        => names.TryGetValue(number, out string? name) ? $" [{SafeText.Line(name)}]" : "";
 
     private static void Show(CommandContext context, WatchAnswer answer, bool json)
     {
@@ -90,7 +97,11 @@ internal static class TraceCommand
             if (request.Denial.Length > 0)
                 context.Out.WriteLine(SafeText.Line($"  denied: {request.Denial}"));
             foreach (TraceSpan span in request.Spans)
-                context.Out.WriteLine(FormattableString.Invariant($"  at {span.StartMs,7:0.0} ms  {TraceText.Of(span, request.Node)}"));
+            {
+                string name = span.Storage != 0 ? NameOf(answer.DiskNames, span.Storage)
+                    : span.Node != request.Node ? NameOf(answer.NodeNames, span.Node) : "";
+                context.Out.WriteLine(FormattableString.Invariant($"  at {span.StartMs,7:0.0} ms  {TraceText.Of(span, request.Node)}{name}"));
+            }
         }
 
         if (answer.Dropped > 0)

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Predastore.Host.Config;
+using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 
 namespace Predastore.Host.Commands.Admin;
 
@@ -15,12 +17,15 @@ internal sealed class WaitOptions(string description)
         CustomParser = result => DurationOption.Seconds<uint>(result),
     };
 
-    public Option[] All => [_wait, _timeout];
-
-    /// <summary>The time is null for no limit.</summary>
-    public (bool Waits, uint? Seconds) Read(ParseResult result) => (result.GetValue(_wait), result.GetValue(_timeout)) switch
-    {
-        (false, not null) => throw new StartupException("--timeout requires --wait", ExitCode.Usage),
-        var given => given,
-    };
+    /// <param name="context">The terminal.</param>
+    /// <param name="name">The verb.</param>
+    /// <param name="action">Starts the work.</param>
+    /// <param name="run">Gets whether to wait, and for how many seconds; null for no limit.</param>
+    public Command Command<TRequest, TAnswer>(
+        CommandContext context, string name, AdminContract<TRequest, TAnswer> action,
+        Func<bool, uint?, AdminDialog.Work<TRequest>> run)
+        => AdminDialog.Command(context, name, action, [_wait, _timeout], flags => flags.GetValue(_wait)
+            ? run(true, flags.GetValue(_timeout))
+            : flags.GetValue(_timeout) is null ? run(false, null)
+            : throw new StartupException("--timeout requires --wait", ExitCode.Usage));
 }

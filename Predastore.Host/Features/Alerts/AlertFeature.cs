@@ -62,7 +62,7 @@ internal sealed class AlertFeature : NodeFeature, IAlertDelivery
     public async Task<string?> NotifyAsync(
         AlertTargetRow target, TargetRow? eventTarget, string title, string text, CancellationToken cancel)
     {
-        var message = AlertMessage.Notice(await _context.Status.GetAsync(cancel), title, text);
+        var message = AlertMessage.Notice(await _context.Status.GetWithoutSurveyAsync(cancel), title, text);
         return (await _channel.SendAsync(target, eventTarget, message, cancel)).Error;
     }
 
@@ -76,7 +76,7 @@ internal sealed class AlertFeature : NodeFeature, IAlertDelivery
 
     public async Task<AlertTargetList> ListAsync(CancellationToken cancel)
     {
-        ClusterStatus status = await _context.Status.GetAsync(cancel);
+        ClusterStatus status = await _context.Status.GetWithoutSurveyAsync(cancel);
         ProblemLog log = _context.Node.Problems.Log;
         AlertTargets? all = status.FeatureLevel >= Feature.Alerts
             ? (await _context.Node.Store.QueryAsync(new Query { ListAlertTargets = new() }, cancel)).AlertTargets

@@ -66,7 +66,8 @@ internal sealed class ProblemWatch(NodeContext context, ProblemTracker tracker, 
             problems.Keep(targets);
 
         var seen = new Observation(
-            status.Problems!, [.. status.Nodes.Select(one => one.Node).Except(inputs.Reports.Keys)], inputs.IsComplete);
+            status.Problems!, [.. status.Nodes.Select(one => one.Node).Except(inputs.Reports.Keys)], inputs.IsComplete)
+        { Names = status.Nodes.ToDictionary(one => one.Node, one => one.Name) };
         problems.Change(log => tracker.Observe(log, seen, elapsed, time.GetUtcNow().ToUnixTimeMilliseconds()));
         _last = new Watched(status.Health, seen);
         await sender.SendAsync(status, seen, mayBeCopy: inputs.Rows?.Holds is { PausesJobs: true }, cancel);

@@ -5,6 +5,7 @@ using Predastore.Actors.Problems;
 using Predastore.Host.Operate;
 using Predastore.Host.Plans;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Nodes;
 using Predastore.Http.Requests;
 using Predastore.Http.Server;
 
@@ -37,6 +38,7 @@ internal sealed class ClusterFeature : NodeFeature
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => _context.WithNames(
     [
+        NodeActions.List.By(async cancel => NodeListing.Of(await _context.Status.GetWithoutSurveyAsync(cancel))),
         .. new MemberAdmin(_cluster, _node).Actions(), .. _cluster.Membership.Actions,
         .. new ReplicaAdmin(_cluster, _node).Actions(), .. new RingAdmin(_cluster, _node).Actions(),
         .. new RedundancyAdmin(_node, new ClusterSteps(_cluster, _node)).Actions(), .. Upgrades.Actions(),

@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Tracing;
 using Predastore.Host.Plans;
+using Predastore.Host.Status;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Census;
@@ -49,7 +50,12 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
             };
         }
 
-        await output.WriteAsync((await node.Traces.WatchAsync(question, cancel)).ToByteArray(), cancel);
+        WatchAnswer answer = await node.Traces.WatchAsync(question, cancel);
+        var names = ClusterNames.Of(current, node);
+        answer.NodeNames.Add(names.Nodes.ToDictionary(one => one.Number, one => one.Name));
+        answer.DiskNames.Add(answer.Requests.SelectMany(request => request.Spans).Select(span => span.Storage)
+            .Where(disk => disk != 0).Distinct().ToDictionary(disk => disk, disk => names.OfDisk(disk)));
+        await output.WriteAsync(answer.ToByteArray(), cancel);
     }
 
     private static void RequireOperation(string name)
@@ -63,5 +69,6 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
     }
 
     private async Task<NodeTraffic> TrafficAsync(uint number, CancellationToken cancel)
-        => new(number, number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel));
+        => new(number, number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel),
+            ClusterNames.Of(current, node).OfNode(number));
 }

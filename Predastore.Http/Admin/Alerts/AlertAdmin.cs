@@ -69,15 +69,18 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
                 + "Correct its settings, or save them untested with --skip-test.");
         }
 
-        await ChangeAsync(new() { Put = target }, name, isSame ? null : before, $"was changed by {caller.Name}", cancel);
-        return new AlertResult($"The alert target {name} {(asked.SkipTest ? "" : "accepted a test message and ")}is saved.");
+        string note = await ChangeAsync(
+            new() { Put = target }, name, isSame ? null : before, $"was changed by {caller.Name}", cancel);
+        return new AlertResult(
+            $"The alert target {name} {(asked.SkipTest ? "" : "accepted a test message and ")}is saved.{note}");
     }
 
     private async Task<AlertResult> RemoveAsync(AlertTargetName asked, AdminCaller caller, CancellationToken cancel)
     {
         AlertTargetRow target = Find(await ReadAsync(cancel), asked.Name);
-        await ChangeAsync(new() { Remove = asked.Name }, asked.Name!, target, $"was removed by {caller.Name}", cancel);
-        return new AlertResult($"The alert target {asked.Name} is removed.");
+        string note =
+            await ChangeAsync(new() { Remove = asked.Name }, asked.Name!, target, $"was removed by {caller.Name}", cancel);
+        return new AlertResult($"The alert target {asked.Name} is removed.{note}");
     }
 
     private async Task<AlertResult> TestAsync(AlertTargetName asked, CancellationToken cancel)
@@ -85,15 +88,17 @@ public sealed class AlertAdmin(Gate gate, IAlertDelivery delivery)
             ? throw new AdminException(AdminFault.Refused, $"The target {asked.Name} did not accept a test message: {error}.")
             : new AlertResult($"The target {asked.Name} accepted a test message.");
 
-    // A caller that hangs up must not prevent the last message.
-    private async Task ChangeAsync(
+    // A caller that hangs up must not prevent the last message. Returns a sentence if that has failed.
+    private async Task<string> ChangeAsync(
         ChangeAlertTarget change, string name, AlertTargetRow? former, string what, CancellationToken cancel)
     {
         TargetRow? events = former is null ? null : await EventTargetAsync(former, cancel);
         await _rows.ChangeAsync(new Command { ChangeAlertTarget = change }, $"alert target {name}", CancellationToken.None);
-        if (former is { Kind: not AlertKind.AlertHeartbeat })
-            await TellFormerAsync(former, events, $"The alert target {name} {what}");
+        string? error = former is { Kind: not AlertKind.AlertHeartbeat }
+            ? await TellFormerAsync(former, events, $"The alert target {name} {what}")
+            : null;
         await delivery.ShareAsync(await ReadAsync(cancel), cancel);
+        return error is null ? "" : $" Its former recipients were not told: {error}.";
     }
 
     private Task<string?> TellFormerAsync(AlertTargetRow former, TargetRow? events, string change) => delivery.NotifyAsync(

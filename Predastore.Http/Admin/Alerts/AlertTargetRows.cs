@@ -1,10 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Problems;
 using Predastore.Http.Admin.Events;
 using Predastore.Shards.Crypto;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Admin.Alerts;
 
@@ -109,14 +109,6 @@ public static partial class AlertTargetRows
     }
 
     private static string NameOf(AlertKind kind) => kind.ToString()["Alert".Length..].ToLowerInvariant();
-
-    private static string? OrNull(string text) => text.Length > 0 ? text : null;
-
-    private static void Require([DoesNotReturnIf(false)] bool holds, string rule)
-    {
-        if (!holds)
-            throw new AdminException(AdminFault.Invalid, rule);
-    }
 
     [GeneratedRegex(@"\A[A-Za-z0-9!#$%&'*+/=?^_{|}~-]+(\.[A-Za-z0-9!#$%&'*+/=?^_{|}~-]+)*@[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*\z")]
     private static partial Regex Mailbox();

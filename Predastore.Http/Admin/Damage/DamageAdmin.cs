@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Requests;
 using Predastore.Shards;
+using static Predastore.Http.Admin.AdminValues;
 using static Predastore.Http.Admin.Damage.DamageWords;
 
 namespace Predastore.Http.Admin.Damage;
@@ -64,8 +65,8 @@ public sealed class DamageAdmin(Gate gate, Func<CancellationToken, Task<LossInsp
 
     private async Task<DamageOutcomes> GiveUpAsync(GiveUpRequest request, CancellationToken cancel)
     {
-        DamageListing.Require(request.Seen > 0, "List the lost objects first, and pass 'seen' of that list to agree to it.");
-        DamageListing.Require(request.VersionId is null || request.Key is not null, "A version ID needs a key.");
+        Require(request.Seen > 0, "List the lost objects first, and pass 'seen' of that list to agree to it.");
+        Require(request.VersionId is null || request.Key is not null, "A version ID needs a key.");
         if (!request.OnStandby)
             await RefuseStandbyAsync(cancel);
 

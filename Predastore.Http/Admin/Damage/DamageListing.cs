@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Requests;
+using static Predastore.Http.Admin.AdminValues;
 using static Predastore.Http.Admin.Damage.DamageWords;
 
 namespace Predastore.Http.Admin.Damage;
@@ -99,11 +100,5 @@ internal sealed class DamageListing(Gate gate)
             Parts = [.. row.Data.Select(data => data.Part).Where(part => part > 0)],
             Hashes = [.. row.Data.Select(data => Convert.ToHexStringLower(data.ObjectHash.Span)).Distinct()],
         };
-    }
-
-    public static void Require(bool holds, string message)
-    {
-        if (!holds)
-            throw new AdminException(AdminFault.Invalid, message);
     }
 }

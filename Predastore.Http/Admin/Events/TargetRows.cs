@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
@@ -6,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Admin.Events;
 
@@ -155,13 +155,5 @@ public static class TargetRows
         text ??= "";
         Require(Encoding.UTF8.GetByteCount(text) <= TextBytesMax && !text.Any(char.IsControl), $"The {what} must be one line of at most {TextBytesMax} bytes.");
         return text;
-    }
-
-    private static string? OrNull(string text) => text.Length > 0 ? text : null;
-
-    private static void Require([DoesNotReturnIf(false)] bool holds, string rule)
-    {
-        if (!holds)
-            throw new AdminException(AdminFault.Invalid, rule);
     }
 }

@@ -11,6 +11,8 @@ namespace Predastore.Http.Admin.Problems;
 /// </summary>
 public static class AvailabilityProblems
 {
+    private const int LostNameCharsMax = 150;
+
     public static IEnumerable<Problem> Of(ClusterStatus status) =>
     [
         .. Links(status), .. Backlog(status), .. Uploads(status), .. Metadata(status), .. Nodes(status), .. Disks(status),
@@ -148,7 +150,12 @@ public static class AvailabilityProblems
     {
         if (status.Damage is not { Lost: > 0 and long count } damage)
             yield break;
-        string which = (damage.FirstLost, count) switch
+
+        // A key of 1,024 bytes would push the other problems out of a chat message.
+        string? first = damage.FirstLost?.EnumerateRunes().Skip(LostNameCharsMax).Any() == true
+            ? $"{string.Concat(damage.FirstLost.EnumerateRunes().Take(LostNameCharsMax))}..."
+            : damage.FirstLost;
+        string which = (first, count) switch
         {
             (null, _) => "",
             (var name, 1) => $": {name}",

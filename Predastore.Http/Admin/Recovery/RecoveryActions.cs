@@ -57,7 +57,8 @@ public sealed record RecoveryResume(bool Migrations = false);
 
 /// <summary>Selects what follows the clock.</summary>
 /// <param name="ResetTimestamps">True to also reset version timestamps that are far ahead. This works once per cluster.</param>
-public sealed record ClockAcceptance(bool ResetTimestamps = false);
+public sealed record ClockAcceptance(
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool ResetTimestamps = false);
 
 /// <summary>What is paused until an administrator acts.</summary>
 public sealed record RecoveryStatus

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Http.Admin.Remotes;
 
 /// <summary>
@@ -13,6 +15,7 @@ public sealed record Acceptance(string? Name = null)
     public bool Deletes { get; init; }
 
     /// <summary>Only with buckets: true if it may read its replicas back, to restore objects that it has lost.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Restores { get; init; }
 
     /// <summary>

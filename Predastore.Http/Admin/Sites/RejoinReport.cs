@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Admin.Sites;
 
@@ -34,8 +35,8 @@ public sealed record RejoinReport(
     }
 
     private static RejoinNote Of(SiteNote note) => new(
-        Kinds[(int)note.Kind], SiteStatus.OrNull(note.Bucket), SiteStatus.OrNull(note.Key), SiteStatus.OrNull(note.VersionId),
-        SiteStatus.OrNull(note.Text));
+        Kinds[(int)note.Kind], OrNull(note.Bucket), OrNull(note.Key), OrNull(note.VersionId),
+        OrNull(note.Text));
 }
 
 /// <summary>One change of the former primary.</summary>

@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
 using Predastore.Http.Admin.Replication;
+using static Predastore.Http.Admin.AdminValues;
 
 namespace Predastore.Http.Admin.Sites;
 
@@ -52,6 +53,4 @@ public sealed record SiteStatus(
         },
         OrNull(view.Row.GivenUp),
         [.. view.Warnings]);
-
-    internal static string? OrNull(string text) => text.Length > 0 ? text : null;
 }

@@ -72,7 +72,15 @@ public sealed record StorageIds
 /// <summary>The response of <c>storage/scrub</c>. If a disk that the request names does not start, the action fails.</summary>
 /// <param name="Ids">The disks on which the scrub has started.</param>
 /// <param name="NotStarted">The other disks: they have failed, or their nodes do not respond.</param>
-public sealed record ScrubStart(IReadOnlyList<uint> Ids, IReadOnlyList<uint>? NotStarted = null);
+public sealed record ScrubStart(IReadOnlyList<uint> Ids, IReadOnlyList<uint>? NotStarted = null)
+{
+    /// <summary>A sentence that names the disks on which it has not started; null if there are none.</summary>
+    public string? Message
+    {
+        get => field ?? (NotStarted is [_, ..] ids ? $"Not started on disks {string.Join(", ", ids)}: see 's3d status'." : null);
+        init;
+    }
+}
 
 /// <summary>The request of <c>storage/replace</c>.</summary>
 public sealed record StorageReplacement

@@ -15,7 +15,7 @@ public static class TrafficActions
 }
 
 /// <summary>The traffic of one node. The report is null if the node is unreachable.</summary>
-public sealed record NodeTraffic(uint Node, TrafficReport? Report);
+public sealed record NodeTraffic(uint Node, TrafficReport? Report, string? Name = null);
 
 /// <summary>The JSON form of <see cref="NodeTraffic"/>, made without reflection.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]

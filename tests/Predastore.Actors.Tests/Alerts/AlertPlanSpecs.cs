@@ -145,6 +145,18 @@ public sealed class AlertPlanSpecs
     }
 
     [Fact]
+    public void Problem_should_go_on_under_a_new_host_name()
+    {
+        _bench.See(100, Offline, Full, Full with { Subject = "host3:/b" });
+        ProblemLog before = _bench.Log;
+        _bench.See(100, new Observation([Offline with { Subject = "x" }, Full with { Subject = "y:/a" }], [], true)
+        { Names = new Dictionary<uint, string> { [2] = "x", [3] = "y" } });
+
+        Assert.Equal(["70 Started host2, Started host3:/a, Started host3:/b", "140 Ended host3:/b"], _bench.Messages);
+        Assert.Equal(["x", "y:/a", "host3:/b"], ProblemLogs.Merge(before, _bench.Log).Episodes.Select(one => one.Subject));
+    }
+
+    [Fact]
     public void Steady_problem_should_not_change_the_log()
     {
         _bench.See(70, Full);

@@ -257,9 +257,11 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     }
 
     /// <summary>One step of a scrub, whose rate is bounded by a clock that stands still unless it is moved on.</summary>
-    public async Task StepAsync(Predastore.Actors.Maintenance.Scrub.ScrubWork scrub)
+    public Task StepAsync(Predastore.Actors.Maintenance.Scrub.ScrubWork scrub)
+        => FinishAsync(scrub.StepAsync(CancellationToken.None));
+
+    public async Task FinishAsync(Task<bool> step)
     {
-        Task<bool> step = scrub.StepAsync(CancellationToken.None);
         using var limit = new CancellationTokenSource(Patience);
         while (!step.IsCompleted)
         {

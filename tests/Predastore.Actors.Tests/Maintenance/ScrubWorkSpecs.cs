@@ -4,6 +4,7 @@ using Predastore.Actors.Maintenance.Scrub;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -82,6 +83,24 @@ public sealed class ScrubWorkSpecs : ThreeDiskSpecs
         Assert.Equal(1ul, scrub.State.LastFaults);
         await Fixture.RoundAsync();
         Fixture.AssertCensus();
+    }
+
+    [Fact]
+    public async Task Pass_that_is_requested_during_the_first_step_of_another_should_read_all_shards_again()
+    {
+        DataRow[] rows = [await Fixture.PutAsync("first", 60_000), await Fixture.PutAsync("second", 6 << 20)];
+        uint disk = rows[0].Placement[0];
+        ScrubWork scrub = Scrub(Fixture, disk);
+
+        // The second shard exceeds the rate of the scrub, so the step waits for the clock.
+        Task<bool> step = scrub.StepAsync(CancellationToken.None);
+        await Poll.UntilAsync(() => scrub.State.Shards == 1, TimeSpan.FromSeconds(30));
+        Fixture.Stores.Flip(disk, MaintenanceFixture.KeyOf(rows[0], 0), 40);
+        scrub.BeginNow();
+        await Fixture.FinishAsync(step);
+        await PassAsync(scrub, Fixture);
+
+        Assert.Equal(1ul, scrub.State.LastFaults);
     }
 
     [Fact]

@@ -107,6 +107,8 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
             Assert.DoesNotContain("the-secret", audit);
             await admin.AdminAsync("alert", "remove", "--name", "chat");
             Assert.Contains("was removed by", Chat()[2]);
+            hook.FailingPath = "/bus";
+            Assert.Contains("recipients were not told", await admin.AdminAsync("alert", "remove", "--name", "bus"));
             await hosts.KillAllAsync();
             Assert.DoesNotContain(
                 Directory.GetFiles(hosts.PathOf(""), "*", SearchOption.AllDirectories),

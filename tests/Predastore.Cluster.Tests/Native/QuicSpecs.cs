@@ -48,9 +48,8 @@ public sealed class QuicSpecs(ITestOutputHelper output)
         await server.StartAsync(server["data"]);
         await server.Process.TerminateAsync();
         await server.StartAsync(server["data"], "--advertise", server.Host);
-        await File.WriteAllTextAsync(server["quic.toml"], "[transport]\nkind = 'quic'\n");
 
-        await server.AskAsync("admin", "settings", "set", "--file", server["quic.toml"], "--data-dir", server["data"]);
+        await server.AskAsync("admin", "settings", "set", "transport.kind=quic", "--data-dir", server["data"]);
 
         await server.Hosts.PrintsAsync(1, "libmsquic");
         await server.WaitForAsync("status", "libmsquic");

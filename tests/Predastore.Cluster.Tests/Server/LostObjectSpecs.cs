@@ -105,6 +105,12 @@ public sealed class LostObjectSpecs : OneServerSpecs
         Assert.Equal(PartsBody(), await here.BytesAsync("photos", "parts"));
         await _server.TypeAsync("admin replication verify --bucket photos --repair --wait", exit: null);
         Assert.Equal(Noise.Bytes(Large), await there.BytesAsync("photos", "single"));
+
+        await target.LoseAsync("d", lost: 1, bytesMin: FirstPart);
+        string repair = Regex.Match(await target.TypeAsync("admin damage list"), "at the source: s3d (.*)").Groups[1].Value;
+        await _server.TypeAsync($"{repair} --wait", exit: null);
+        await target.WaitForAsync("status --json", "\"lost\": 0,");
+        Assert.Equal(PartsBody(), await there.BytesAsync("photos", "parts"));
     }
 
     [SkippableFact]

@@ -77,8 +77,8 @@ async function arrive(name, start, menu) {
 }
 
 // A user, unlike a role, also has a page with their own keys.
-async function arriveReadOnly(name, isUser = false) {
-  const buttons = await arrive(name, 'Health', [...STORAGE, ...isUser ? ['My keys'] : [], ...CLUSTER]);
+async function arriveReadOnly(name, isUser = false, more = []) {
+  const buttons = await arrive(name, 'Health', [...STORAGE, ...isUser ? ['My keys'] : [], ...CLUSTER, ...more]);
   const ofKeys = isUser ? ['New key', 'Deactivate', `Delete ${name}`] : [];
   assert.deepEqual(
     buttons.filter(label => !label.startsWith('Copy') && !ofKeys.includes(label)),
@@ -236,6 +236,6 @@ await run({
     await admin(['provider', 'allow', '--url', url, '--group', 'olga', '--policy', 'ClusterOperator']);
     await signOut();
     await signInAs('olga');
-    await arriveReadOnly('olga');
+    await arriveReadOnly('olga', false, ['Damaged objects']);
   },
 });

@@ -73,14 +73,14 @@ public sealed class StatusSummarySpecs
         {
             Storages =
             [
-                disk with { Id = 1, State = "fenced" }, disk with { Id = 2, Scrub = new(5, null, null, 2, null) },
+                disk with { Id = 1, State = "fenced", Name = "a:/b" }, disk with { Id = 2, Scrub = new(5, null, null, 2, null) },
                 disk with { Id = 3, State = "removed", FileSystem = "other" },
             ],
         };
 
         string[] lines = Print(status);
 
-        Assert.Contains("disks: 1 ok, 1 fenced (ID 1)", lines);
+        Assert.Contains("disks: 1 ok, 1 fenced (a:/b)", lines);
         Assert.Contains("scrub: running on 1 disk, 5 % done", lines);
         Assert.Contains("scrub: found 2 corrupt or missing shards", lines);
         Assert.Single(lines, line => line.Contains("│ 1 of 2   │ 512.0 GiB (50 %)", StringComparison.Ordinal));

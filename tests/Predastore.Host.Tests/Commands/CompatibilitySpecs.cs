@@ -1,6 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Predastore.Host.Commands;
+using Predastore.Http.Admin;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
@@ -77,6 +80,26 @@ public sealed class CompatibilitySpecs
     {
         Assert.Contains("quota/set Request bucket string", Golden(list));
         Assert.Empty(Golden(list).Except(InterfaceLists.AdminFields));
+    }
+
+    // During an upgrade, this program sends commands to nodes of that release, which refuse a field that they do not know.
+    [Theory]
+    [MemberData(nameof(AdminLists))]
+    public void Request_fields_that_a_release_lacks_should_be_sent_only_if_they_are_set(string list)
+    {
+        HashSet<string> known = [.. Golden(list).Select(line => string.Join(' ', line.Split(' ').Take(3)))];
+
+        Assert.Empty(AdminContracts.All.Where(action => known.Contains(action.Name))
+            .SelectMany(action => AlwaysSent($"{action.Name} Request ", action.RequestForm)));
+
+        IEnumerable<string> AlwaysSent(string path, JsonTypeInfo form) => form.Kind == JsonTypeInfoKind.Enumerable
+            ? AlwaysSent($"{path.TrimEnd('.')}[].", form.Options.GetTypeInfo(form.ElementType!))
+            : form.Properties.Where(field => field.Get is not null).SelectMany(field => IsKnown(path + field.Name)
+                ? AlwaysSent($"{path}{field.Name}.", form.Options.GetTypeInfo(field.PropertyType))
+                : field.AttributeProvider!.IsDefined(typeof(JsonIgnoreAttribute), inherit: false) ? [] : [path + field.Name]);
+
+        bool IsKnown(string field) => known.Any(one => one == field
+            || one.StartsWith(field + '.', StringComparison.Ordinal) || one.StartsWith(field + '[', StringComparison.Ordinal));
     }
 
     private static TheoryData<string> ListsOf(string kind)

@@ -50,7 +50,7 @@ public sealed class DeclaredFlagSpecs : FolderSpecs
     [InlineData(Ldap + " --skip-test --bind-dn d --bind-password-file FILE", "is empty")]
     [InlineData(Ldap + " --tls ", "--tls")]
     [InlineData("migrate finish --remote old --timeout 5", "--timeout requires --wait")]
-    [InlineData("replication verify --timeout 5m --wait false", "--timeout requires --wait")]
+    [InlineData("replication verify --timeout 5m --wait false --config none.toml", "--timeout requires --wait")]
     [InlineData("migrate limit --remote old --bytes-per-second 0", "or none")]
     public async Task Wrong_value_should_be_a_usage_error(string line, string text)
     {

@@ -15,8 +15,7 @@ public sealed partial class QuotedCommandSpecs : CommandSpecs
     private const string Value = "VALUE";
 
     [Theory]
-    [InlineData("Predastore.Shards", "*.cs", 0)]
-    [InlineData("Predastore.Actors", "*.cs", 50)]
+    [InlineData("Predastore.Shards Predastore.Actors", "*.cs", 50)]
     [InlineData("Predastore.Http", "*.cs", 50)]
     [InlineData("Predastore.Host", "*.cs", 100)]
     [InlineData("Predastore.Http/Console/Page", "*", 3)]
@@ -26,12 +25,13 @@ public sealed partial class QuotedCommandSpecs : CommandSpecs
     [InlineData("docs", "compatibility.md", 10)]
     [InlineData("docs", "metrics.md", 10)]
     [InlineData("docs", "release-notes.md", 10)]
-    public void Quoted_commands_should_parse(string directory, string pattern, int atLeast)
+    public void Quoted_commands_should_parse(string directories, string pattern, int atLeast)
     {
         RootCommand root = CommandLine.Create(_runner.Context);
         (string File, string Line)[] quoted =
         [
-            .. from file in Directory.GetFiles(Path.Combine(Checkout.Root, directory), pattern, SearchOption.AllDirectories)
+            .. from directory in directories.Split(' ')
+               from file in Directory.GetFiles(Path.Combine(Checkout.Root, directory), pattern, SearchOption.AllDirectories)
                where !file.Split(Path.DirectorySeparatorChar).Contains("obj")
                from line in CommandsIn(File.ReadAllText(file), root)
                select (Path.GetFileName(file), line),

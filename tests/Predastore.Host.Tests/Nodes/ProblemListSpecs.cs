@@ -1,13 +1,16 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Problems;
+using Predastore.Actors.Rewind;
+using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Problems;
+using Predastore.Http.Admin.Replication;
 
 namespace Predastore.Host.Tests.Nodes;
 
 /// <summary>The problems of a status explain its health, and each other.</summary>
-public sealed class HealthReasonsSpecs : ThreeNodeStatus
+public sealed class ProblemListSpecs : ThreeNodeStatus
 {
     [Fact]
     public void Healing_disk_should_be_named_also_beside_an_unrelated_warning()
@@ -111,6 +114,38 @@ public sealed class HealthReasonsSpecs : ThreeNodeStatus
         Reports[stopped].Replica.Reason = "its journal is damaged";
 
         Assert.Equal(cause, Make().Problems!.Single(one => one.Code == "replica-failed").Cause);
+    }
+
+    [Fact]
+    public void Failed_disk_should_not_be_renewed_before_somebody_has_looked_at_it()
+    {
+        Reports[2].Storages[0].Failure = "it is not mounted";
+
+        Assert.Equal("s3d admin disk list", Make().Problems!.Single(one => one.Code == "disk-failed").Command);
+    }
+
+    [Fact]
+    public void Status_should_be_incomplete_without_any_one_query_of_its_feature_level()
+    {
+        Rows!.Cluster.FeatureLevel = Feature.Alerts;
+        StatusInputs all = Inputs() with { Replication = new ReplicationReport([], [], []), Rewind = new RewindTotals(0) };
+
+        Assert.Equal(
+            [true, false, false, false],
+            new[] { all, all with { Rows = null }, all with { Replication = null }, all with { Rewind = null } }
+                .Select(one => one.IsComplete));
+        Rows.Cluster.FeatureLevel = 1;
+        Assert.True(Inputs().IsComplete);
+    }
+
+    [Fact]
+    public void Long_key_of_a_lost_object_should_be_shortened()
+    {
+        var damage = new DamageStatus(0, 1, 0) { FirstLost = $"b/{string.Concat(Enumerable.Repeat("\U0001F408", 256))}" };
+
+        Problem lost = Assert.Single(ProblemList.With(Make() with { Damage = damage }, []).Problems!);
+
+        Assert.Matches("intact: b/(\U0001F408){148}\\.+$", lost.Message);
     }
 
     [Fact]

@@ -84,9 +84,10 @@ public abstract class ThreeNodeStatus
 
     private protected ClusterStatus Make(
         Dictionary<uint, IReadOnlyDictionary<string, string>>? files = null, Dictionary<uint, long>? clocks = null)
-        => ClusterStatusOf.Make(
-        File,
-        new StatusInputs
+        => ClusterStatusOf.Make(File, Inputs() with { Files = files ?? [], ClocksAheadMs = clocks ?? [] }, []);
+
+    private protected StatusInputs Inputs()
+        => new()
         {
             Node = 1,
             Facts = Sample.PlanOf(File).Self.Facts,
@@ -100,11 +101,8 @@ public abstract class ThreeNodeStatus
                 File.Nodes.Select(node => new NodeView(node, File.HostOf(node), 6660, [], Responds(node), Responds(node), 1)),
                 [1, 2, 3], []),
             Responding = [.. File.Nodes.Where(Responds)],
-            Files = files ?? [],
-            ClocksAheadMs = clocks ?? [],
             Now = Now,
-        },
-        []);
+        };
 
     private bool Responds(uint node) => Reports.ContainsKey(node) || Silent.Contains(node);
 }

@@ -11,6 +11,8 @@ internal static class DamageLines
     public const string NextSteps = """
         Restore the lost objects from a backup:  s3d admin damage restore --from REPOSITORY
         Or from a replica or the standby site:   s3d admin damage restore --from-replica
+        If they are replicas, run at the source: s3d admin replication verify --deep --repair
+        If they were migrated and the old store still has them, upload them again.
         Or, if no copy exists, give them up:     s3d admin damage give-up
         """;
 

@@ -18,10 +18,9 @@ internal static class MigrationFinishCommand
     {
         WaitOptions wait = new(
             "Wait until the migration has finished, and print the report. The exit code is 6 if it cannot finish.");
-        return AdminDialog.Command(
-            context, "finish", MigrationActions.Finish, wait.All, async (cluster, isJson, finish, flags, cancel) =>
+        return wait.Command(
+            context, "finish", MigrationActions.Finish, (waits, seconds) => async (cluster, isJson, finish, _, cancel) =>
         {
-            (bool waits, uint? seconds) = wait.Read(flags);
             var client = new AdminClient(context.Time);
             var choice = new MigrationChoice(finish.Remote, finish.Buckets);
             MigrationStatus status = await client.RunAsync(

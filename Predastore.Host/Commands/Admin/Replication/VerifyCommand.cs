@@ -20,10 +20,9 @@ internal static class VerifyCommand
         WaitOptions wait = new(
             "Wait for the result. The exit code is 1 if differences remain, a version has failed or no version "
             + "of a non-empty bucket was compared, and 6 if the comparison cannot finish.");
-        return AdminDialog.Command(
-            context, "verify", ReplicationActions.Verify, wait.All, async (cluster, isJson, check, flags, cancel) =>
+        return wait.Command(
+            context, "verify", ReplicationActions.Verify, (waits, seconds) => async (cluster, isJson, check, _, cancel) =>
         {
-            (bool waits, uint? seconds) = wait.Read(flags);
             var choice = new ReplicationChoice(check.Bucket, check.Remote);
             var client = new AdminClient(context.Time);
             ReplicationReport report = await CompareAsync(check.Repair);

@@ -21,13 +21,13 @@ export async function trafficView(page) {
   let before;
   let samples = [];
   const { pause, content } = await live(page, REFRESH_MS, async () => {
-    const nodes = await admin('traffic', {}, page.signal);
+    const nodes = (await admin('traffic', {}, page.signal)).map(one => ({ ...one, name: one.name ?? `node ${one.node}` }));
     if (before) samples = [...samples, ratesOf(before, nodes)].filter(sample => performance.now() - sample.at <= SPAN_MS);
     before = nodes;
-    const newest = (list, limit) => nodes.flatMap(({ node, report }) => report?.[list].map(request => ({ ...request, node })) ?? [])
+    const newest = (list, limit) => nodes.flatMap(({ name, report }) => report?.[list].map(request => ({ ...request, name })) ?? [])
       .sort((a, b) => b.timeMs + b.durationMs - a.timeMs - a.durationMs).slice(0, limit);
     return [
-      nodes.filter(({ report }) => !report).map(({ node }) => notice('warn', 'bad', `The requests of node ${node} are missing. It is offline, or an upgrade is not finished.`)),
+      nodes.filter(({ report }) => !report).map(({ name }) => notice('warn', 'bad', `The requests of ${name} are missing. It is offline, or an upgrade is not finished.`)),
       el('div.halves', {},
         card('Requests per second', null, timeChart(REQUESTS, samples, SPAN_MS, number)), card('Bytes per second', null, timeChart(BYTES, samples, SPAN_MS, size))),
       requestCard('Latest errors', newest('errors', ERRORS_SHOWN), empty('good', 'No errors')),
@@ -53,7 +53,7 @@ const requestCard = (title, requests, ifEmpty) => card(title, null, table(title,
   ['Request', ({ operation, bucket, key }) => [el('strong', {}, operation), el('p.hint', {}, key ? `${bucket}/${key}` : bucket)], 'subject'],
   ['Response', ({ status, error, id }) => [badge(`${status} ${error}`, toneOf(status)), el('code.brief', {}, id)], 'answer'],
   ['Who', ({ principal }) => principal.split(':').pop() || 'unknown', 'extra'],
-  ['Node', request => request.node, 'number.extra'],
+  ['Node', request => request.name, 'extra'],
   ['Duration', request => `${number(request.durationMs)} ms`, 'number.extra'],
   ['Request id', request => el('code', {}, request.id), 'number.extra.soft'],
 ], requests, ifEmpty));
