@@ -98,6 +98,7 @@ public sealed class FeatureGuidesSpecs(ITestOutputHelper output) : IDisposable
         _page.Replacements["--to photos-test"] = "--to photos-test --yes";
         _page.Replacements["20270131t120000z-s3alias/cat.jpg cat.jpg"] = $"{before:yyyyMMdd't'HHmmss'z'}-s3alias/2027/cat.jpg old";
         _page.Replacements["7d --lock"] = "7d --lock --yes";
+        _page.Replacements["500GB"] = "500GB --yes";
         await _page.RunAsync("s3alias");
         await _page.RunAsync("rewind restore");
         await _page.TypeAsync($"cmp old cat.jpg; {Cat} | cmp - cat.jpg; s3d admin group add --name design");

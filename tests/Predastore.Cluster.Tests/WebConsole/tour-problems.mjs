@@ -47,6 +47,8 @@ await run({
     await see('Degraded and worse');
     assert.doesNotMatch(await page.locator('main').innerText(), /secret-path/);
     await audit('alerts');
+    const { y, height } = await role('button', 'Sign out').boundingBox();
+    assert(y + height <= page.viewportSize().height, 'The menu hides its last row.');
     got.length = 0;
     await click('Test: ops');
     await page.locator('#messages > .good').waitFor();
@@ -55,6 +57,26 @@ await run({
     await answer('Remove');
     await see('The store alerts nobody');
     hook.closeAllConnections();
+  },
+
+  async 'the form saves each kind of target'() {
+    const Address = 'http://127.0.0.1:1/a';
+    await page.evaluate(async address => (await import('/_/console/api/client.js'))
+      .admin('events/set', { target: { name: 'bus', kind: 'webhook', address }, skipTest: true }), Address);
+    const mail = { Address: 'smtp://127.0.0.1:1', To: 'a@example.com,b@example.com', User: 'u', 'Password or token': 'p' };
+    for (const [kind, values, shown] of [
+      ['mail', mail, 'Mail · smtp://127.0.0.1:1 · a@example.com, b@example.com'],
+      ['webhook', { Address, 'Signing key': 'a-key-that-signs-the-messages' }, 'Webhook · http://127.0.0.1:1'],
+      ['events', { 'Event target': 'bus' }, 'Event target · bus'],
+      ['heartbeat', { Address }, 'Heartbeat · http://127.0.0.1:1'],
+    ]) {
+      await click('New target');
+      await answer('Save', { Name: kind, Kind: [kind], ...values, 'Save without a test message': true });
+      await see(shown);
+      await click(`Remove ${kind}`);
+      await answer('Remove');
+      await see('The store alerts nobody');
+    }
   },
 
   async 'the Health page names a failed disk, and its next command'() {
