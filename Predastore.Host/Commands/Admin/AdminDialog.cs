@@ -17,7 +17,7 @@ internal static class AdminDialog
         CommandContext context, string name, AdminContract<TRequest, TAnswer> action, Option[] options, Work<TRequest> run)
         => Command(context, name, action, options, _ => run);
 
-    /// <summary>The same. <paramref name="prepare"/> reads the options first, so a wrong one is reported before any file.</summary>
+    /// <summary>The same. <paramref name="prepare"/> checks the options before any file is read.</summary>
     public static Command Command<TRequest, TAnswer>(
         CommandContext context, string name, AdminContract<TRequest, TAnswer> action, Option[] options,
         Func<ParseResult, Work<TRequest>> prepare)

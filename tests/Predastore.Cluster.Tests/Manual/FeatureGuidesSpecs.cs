@@ -96,7 +96,8 @@ public sealed class FeatureGuidesSpecs(ITestOutputHelper output) : IDisposable
         _page.Replacements["--at 10m"] = $"--at {before:yyyy-MM-ddTHH:mm:ssZ}";
         _page.Replacements["2027-01-31T12:00Z"] = $"{before:yyyy-MM-ddTHH:mm:ssZ} --yes";
         _page.Replacements["--to photos-test"] = "--to photos-test --yes";
-        _page.Replacements["20270131t120000z-s3alias/cat.jpg cat.jpg"] = $"{before:yyyyMMdd't'HHmmss'z'}-s3alias/2027/cat.jpg old";
+        _page.Replacements["20270131t120000z-s3alias/cat.jpg cat.jpg"] =
+            $"{before:yyyyMMdd't'HHmmss'z'}-s3alias/2027/cat.jpg old";
         _page.Replacements["7d --lock"] = "7d --lock --yes";
         _page.Replacements["500GB"] = "500GB --yes";
         await _page.RunAsync("s3alias");
