@@ -46,7 +46,16 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
 
     private async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
     {
-        await RequireKnownAsync(ids, cancel);
+        // A drain would change nothing about such a disk, and the cluster would then fill it.
+        StorageEntry? joining = (await RequireKnownAsync(ids, cancel)).FirstOrDefault(
+            disk => disk is { InRing: false, State: DiskStates.Normal or DiskStates.Healing } && ids.Ids.Contains(disk.Id)
+                && Map.Storages.Any(listed => listed.Id == disk.Id));
+        if (joining is not null && _steps.IsAutomatic)
+        {
+            throw new AdminException(AdminFault.Refused, $"Disk {joining.Id} is new, and is about to join the ring. Drain it "
+                + "once 's3d admin disk list' shows it in the ring, or remove it with 's3d admin disk remove'.");
+        }
+
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.DrainAsync(id, cancel);
         return await ListAsync(cancel);

@@ -58,7 +58,12 @@ public sealed class HistorySpecs(ITestOutputHelper output)
         => ServerHosts.RunAsync(ClusterShape.One with { Hocon = Hocon + Counts }, output, async server =>
         {
             await server.Client().PutBucketAsync(Bucket);
-            await Poll.UntilAsync(() => Stored(server, 1).Count > 0, ServerHosts.Limit, () => "a saved sample");
+
+            // Only a change after the first sample saves it.
+            await Poll.UntilAsync(
+                async () => Stored(server, 1).Count > 0 || !await server.Client().TryPutAsync(Bucket, "first"),
+                ServerHosts.Limit, "a saved sample", TimeSpan.FromMilliseconds(500));
+            Assert.NotEmpty(Stored(server, 1));
             await UntilAsync(server, 1, points => points.Count >= Stored(server, 1).Count + 5);
 
             int idle = Stored(server, 1).Count;

@@ -50,7 +50,9 @@ async function show(isReload = false) {
   const { signal } = leaving;
   const [name, ...parts] = location.hash.slice(2).split('/');
   const view = Object.hasOwn(VIEWS, name) ? name : start;
-  const page = { signal, reload: () => signal.aborted || show(true) };
+  // A dialog may outlive the drawing that opened it, and its change must still show.
+  const { hash } = location;
+  const page = { signal, reload: () => location.hash !== hash || show(true) };
   markMenu(view);
   main.ariaBusy = 'true';
   // The Health page lists all problems.

@@ -1,4 +1,6 @@
+using Predastore.Http.Admin;
 using Predastore.Http.Policies;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Administrators;
 
@@ -84,7 +86,18 @@ internal sealed class AdminMatrix(Person root)
         Set(name, await root.RunAsync(node, "AddUser", $"UserName={name}", $"Policies.member.1={policy}"), open);
     }
 
-    public async Task CheckAsync(HttpClient node)
+    /// <summary>The last release tells every administrator that it lacks these routes, instead of denying them.</summary>
+    public static string[] AddedRoutes()
+    {
+        string list = Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", "admin-fields-0.5.0.txt");
+        return
+        [
+            .. AdminContracts.All.Select(action => action.Name).Except(File.ReadLines(list)),
+            "identity GetPolicyDocument", "identity SetUserStatus", "mc PUT config", "mc POST service",
+        ];
+    }
+
+    public async Task CheckAsync(HttpClient node, params string[] unknown)
     {
         IEnumerable<string>[] wrong = await Task.WhenAll(_rows.Select(async row =>
         {
@@ -92,7 +105,7 @@ internal sealed class AdminMatrix(Person root)
 
             // From version 0.6.0, a user needs no Allow for their own keys. Older nodes of the same cluster refuse those routes.
             IEnumerable<string> own = _users.Contains(row.Key) ? AdminRoutes.OfOwnKeys : [];
-            return open.Except(row.Value.Open).Except(own).Select(route => $"{row.Key} may call {route}")
+            return open.Except(row.Value.Open).Except(own).Except(unknown).Select(route => $"{row.Key} may call {route}")
                 .Concat(row.Value.Open.Except(open).Select(route => $"{row.Key} is denied {route}"));
         }));
         Assert.True(wrong.All(lines => !lines.Any()), string.Join('\n', wrong.SelectMany(lines => lines.Take(10))));

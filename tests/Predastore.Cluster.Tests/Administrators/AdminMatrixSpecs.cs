@@ -153,7 +153,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             await matrix.AddAdministratorsAsync(newer.Cluster.Http());
             await newer.BucketAsync("mixed");
             await ReplicateAsync(newer, older, "to the older standby");
-            await matrix.CheckAsync(older.Cluster.Http());
+            await matrix.CheckAsync(older.Cluster.Http(), AdminMatrix.AddedRoutes());
 
             await newer.AdminAsync("site switchover");
             await Root.RunAsync(

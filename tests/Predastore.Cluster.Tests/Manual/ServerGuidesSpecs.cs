@@ -126,7 +126,11 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         await _page.TypeAsync("mkdir $ROOT/disk5 $ROOT/ssd");
         await _page.RunAsync("{1...5}");
         await _page.WaitForAsync("s3d status", "disks: 5 ok");
-        await _page.Shell.RunAsync(_page.CommandsOf("disk drain"));
+
+        // The new disk may not be in the ring yet. A drain that is accepted must hold.
+        string[] lines = _page.CommandsOf("disk drain").Split('\n');
+        Assert.Contains("draining", await _page.WaitForAsync(lines[0], "ring epoch"));
+        await _page.Shell.RunAsync(lines[1]);
         await _page.WaitForAsync("s3d admin disk list", "removed");
         await _page.RunAsync("--metadata-dir");
 

@@ -33,6 +33,8 @@ public sealed class BucketCommandSpecs : OneServerSpecs
             Rules = [new() { Status = "Disabled", Filter = new(), Expiration = new() { Days = 1 } }],
         });
 
+        // A new store counts its usage in its first seconds.
+        await _server.WaitForAsync("bucket info docs --json", "\"counting\": false");
         string info = Regex.Replace(await _server.TypeAsync("bucket info docs"), " +", " ");
 
         Assert.All(

@@ -54,6 +54,9 @@ await run({
     await page.locator('#messages > .good').waitFor();
     assert.match(JSON.parse(got[0]).text, /test/i);
     await click('Remove ops');
+    // The page is drawn again behind the open dialog.
+    await page.evaluate(() => dispatchEvent(new Event('reload')));
+    await gone(page.locator('main[aria-busy]'));
     await answer('Remove');
     await see('The store alerts nobody');
     hook.closeAllConnections();

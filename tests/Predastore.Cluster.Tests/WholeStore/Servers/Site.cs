@@ -78,6 +78,13 @@ internal sealed class Site
 
     public async Task StopAsync(Member host, bool isOrderly)
     {
+        // No program can handle a signal in the first moments of its process.
+        if (isOrderly)
+        {
+            await Finding.UnlessWithinAsync(
+                60, "a server prints nothing", () => Task.FromResult(this[host].Tail is "" ? $"host {host.Number}" : null));
+        }
+
         host.IsRunning = false;
         if (!isOrderly)
             await this[host].KillAsync();
