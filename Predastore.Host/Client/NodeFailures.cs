@@ -12,9 +12,6 @@ internal sealed class NodeFailures(StatusTarget target)
     private string? _denial;
     private bool _isUnverified;
 
-    /// <summary>True for an error of <see cref="ToError"/> that is no outage.</summary>
-    public static bool IsDenial(StartupException error) => error.Message.StartsWith("access denied", StringComparison.Ordinal);
-
     public void Add(string reason) => _reasons.Add(reason);
 
     /// <summary>Notes a node that runs but is not ready, and has not responded to the signed request in time.</summary>

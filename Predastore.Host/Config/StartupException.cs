@@ -9,6 +9,9 @@ public sealed class StartupException(string message, ExitCode exitCode = ExitCod
 
     /// <summary>True if a node denied access. That has the same exit code as an outage.</summary>
     public bool IsDenial { get; init; }
+
+    /// <summary>True if the same request may succeed later.</summary>
+    public bool IsOutage => ExitCode == ExitCode.Unreachable && !IsDenial;
 }
 
 /// <summary>Exit codes of <c>s3d</c>.</summary>

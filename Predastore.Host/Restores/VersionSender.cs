@@ -42,7 +42,7 @@ internal sealed class VersionSender(StatusTarget cluster, TimeProvider time, Mas
             {
                 return await TryAsync(objects, head, cancel);
             }
-            catch (StartupException error) when (error.ExitCode == ExitCode.Unreachable)
+            catch (StartupException error) when (error.IsOutage)
             {
                 if (attempt == AttemptsMax)
                 {

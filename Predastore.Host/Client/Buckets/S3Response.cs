@@ -16,7 +16,7 @@ internal sealed record S3Response(int Status, ReadOnlyMemory<byte> Body)
     public S3Response Require(string task) => Status switch
     {
         >= 200 and < 300 => this,
-        403 => throw new StartupException($"access denied: cannot {task}: {Problem}", ExitCode.Unreachable),
+        403 => throw new StartupException($"access denied: cannot {task}: {Problem}", ExitCode.Unreachable) { IsDenial = true },
         _ => throw new StartupException($"cannot {task}: {Problem}", ExitCode.Refused),
     };
 

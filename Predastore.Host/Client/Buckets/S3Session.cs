@@ -43,7 +43,7 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
                     S3Response response = await SendOnceAsync(method, uri, Encoding.UTF8.GetBytes(body), headers);
                     if (response is { Status: 403, ErrorCode: "SignatureDoesNotMatch" or "InvalidAccessKeyId" }
                         && target.DenialHint is { } hint)
-                        throw new StartupException($"access denied: {hint}", ExitCode.Unreachable);
+                        throw new StartupException($"access denied: {hint}", ExitCode.Unreachable) { IsDenial = true };
                     if (response.Status < 500)
                         return response;
                     failures.Add($"{uri.Authority}: {response.Problem}");
@@ -71,7 +71,7 @@ internal sealed class S3Session(StatusTarget target, TimeProvider time, Cancella
         {
             return await new AdminClient(time).RunAsync(target, action, request, AdminClient.ActionTimeout, cancel);
         }
-        catch (StartupException error) when (NodeFailures.IsDenial(error))
+        catch (StartupException error) when (error.IsDenial)
         {
             return null;
         }

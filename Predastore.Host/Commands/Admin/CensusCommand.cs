@@ -46,7 +46,7 @@ internal static class CensusCommand
                 if (census.Next is not null)
                     context.Error.WriteLine($"{census.Rows} records checked so far, {census.Missing + census.Wrong} bad shards; to resume, use --from {census.Next}");
             }
-            catch (StartupException away) when (away.ExitCode == ExitCode.Unreachable && context.Time.GetElapsedTime(answered) < Patience)
+            catch (StartupException away) when (away.IsOutage && context.Time.GetElapsedTime(answered) < Patience)
             {
                 await Task.Delay(Pause, context.Time, cancel);
             }

@@ -36,7 +36,7 @@ function admin(words, [id, secret] = [env.AWS_ACCESS_KEY_ID, env.AWS_SECRET_ACCE
   const others = Object.entries(env).filter(([name]) => !/_ROOT_(USER|PASSWORD)$/.test(name));
   return promisify(execFile)('sh',
     ['-c', `exec ${env.S3D_COMMAND} "$@"`, 's3d', 'admin', ...words, '--endpoint', env.S3_ENDPOINT],
-    { env: { ...Object.fromEntries(others), AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } });
+    { timeout: 60_000, env: { ...Object.fromEntries(others), AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } });
 }
 
 async function signOut() {

@@ -94,7 +94,7 @@ internal static class MigrationFinishCommand
                 (status, lastResponse) = (await ask(), time.GetTimestamp());
             }
             catch (StartupException outage)
-                when (outage.ExitCode == ExitCode.Unreachable && time.GetElapsedTime(lastResponse) < ClusterOutageMax)
+                when (outage.IsOutage && time.GetElapsedTime(lastResponse) < ClusterOutageMax)
             {
                 // The migration survives a restart of the nodes, so the wait does too.
             }

@@ -92,7 +92,7 @@ internal static class VerifyCommand
                 (report, lastResponse) = (await ask(), time.GetUtcNow());
             }
             catch (StartupException outage)
-                when (outage.ExitCode == ExitCode.Unreachable && time.GetUtcNow() - lastResponse < ClusterOutageMax)
+                when (outage.IsOutage && time.GetUtcNow() - lastResponse < ClusterOutageMax)
             {
                 // The comparison survives a restart of the nodes, so the wait does too.
             }

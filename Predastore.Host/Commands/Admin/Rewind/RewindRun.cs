@@ -40,7 +40,7 @@ internal sealed class RewindRun(CommandContext context, StatusTarget cluster, bo
                 return answer;
             }
             catch (StartupException outage) when (
-                outage.ExitCode == ExitCode.Unreachable && _hasResponded && context.Time.GetElapsedTime(started) < OutageMax)
+                outage.IsOutage && _hasResponded && context.Time.GetElapsedTime(started) < OutageMax)
             {
                 await PauseAsync();
             }

@@ -45,7 +45,7 @@ internal sealed class SiteCommandRun(CommandContext context, StatusTarget cluste
             {
                 status = await StatusAsync();
             }
-            catch (StartupException outage) when (outage.ExitCode == ExitCode.Unreachable)
+            catch (StartupException outage) when (outage.IsOutage)
             {
                 // Each step survives a change of the leader, so the wait does too.
             }
