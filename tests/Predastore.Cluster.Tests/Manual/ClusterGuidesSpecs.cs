@@ -6,7 +6,8 @@ namespace Predastore.Cluster.Tests.Manual;
 /// <summary>The guides for several hosts, as their operator types them on those hosts, with TLS.</summary>
 public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
 {
-    private const string Healthy = "s3d status --fail-if degraded && echo healed";
+    private const string Healthy =
+        "status=$(s3d status --fail-if degraded) && [[ $status != *change-pending* ]] && echo healed";
 
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly PageRunner _page = new("guides/upgrading.md", output);
@@ -47,7 +48,7 @@ public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
     {
         _page.Replacements["curl -i http://host2:9000/_/health/stoppable"] =
             TlsHosts.Curl(_network.Host(2), "/_/health/stoppable");
-        await _page.RunAsync("stoppable");
+        await _page.WaitForAsync($"{_page.CommandsOf("stoppable").TrimEnd()} && echo spared", "spared");
         await _page.RunAsync("systemctl restart");
         await _page.WaitForAsync(Healthy, "healed");
         await _page.RunAsync("node maintenance");
@@ -69,11 +70,12 @@ public sealed class ClusterGuidesSpecs(ITestOutputHelper output) : IDisposable
         _page.Replacements["--join host1 --token TOKEN"] = $"--join {_network.Host(1)} --token $token";
         await _page.TypeAsync("unset S3D_ROOT_USER S3D_ROOT_PASSWORD S3D_CLUSTER_SECRET");
         await _page.RunAsync("s3d token");
-        await _page.WaitForAsync("s3d status", "disks: 8 ok");
+        await _page.WaitForAsync("s3d admin disk list", ", 8 disks,");
 
         await _page.TypeAsync("token=$(s3d token $ROOT/disk1); on 5");
         await _page.RunAsync("--metadata-dir");
         await _page.TypeAsync("on 4");
+        await _page.WaitForAsync(Healthy, "healed");
         _page.Replacements["--node 5"] = "--node 5 --allow-reduced-redundancy";
         await _page.RunAsync("node remove");
         await _page.RunAsync("erasure set");
