@@ -112,6 +112,7 @@ case $action:$fault:$type in
   end:ReadOnly:ext4 | end:Shutdown:*) reconnect ;;
   end:ReadOnly:xfs | end:*Errors:*) inject 0 ;;
   end:Hang:*) fsfreeze --unfreeze "$drive"; inject 0 ;;
-  end:NoSpace:* | end:NoInodes:*) rm -r "$drive/ballast" ;;
+  # Without the sync, a shutdown of the file system a moment later would bring the files back.
+  end:NoSpace:* | end:NoInodes:*) rm -r "$drive/ballast" && sync "$drive" ;;
   *) echo "unknown action or fault: $action $fault" >&2 && exit 2 ;;
 esac
