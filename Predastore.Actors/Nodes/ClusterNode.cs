@@ -9,8 +9,8 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
-using Predastore.Shards.Disk;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Nodes;
@@ -72,6 +72,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeReports"/>
     public NodeReports Reports { get; }
+
+    /// <summary>See <see cref="MetadataNews.Changes"/>. Null unless this node has a replica that can be read.</summary>
+    public ulong? MetadataChanges => _metadata.Access.News?.Changes;
 
     /// <inheritdoc cref="NodeProblems"/>
     public NodeProblems Problems { get; }

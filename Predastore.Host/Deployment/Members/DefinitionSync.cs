@@ -15,8 +15,8 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
     private static readonly TimeSpan NewStorePause = TimeSpan.FromMilliseconds(10);
 
     private readonly DefinitionStore _store = new(node.Store, member);
-    private object? _synced;
-    private long _syncedAt;
+    private object? _synced, _compared;
+    private long _syncedAt, _comparedAt;
 
     public Job Job => new("sync of the cluster definition", JobEffects.None, run.Pause, RoundAsync)
     {
@@ -62,11 +62,11 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
             return;
         }
 
-        await SyncAsync(cluster, round.Cancel);
+        await SyncAsync(cluster, inputs, round.Cancel);
         (_synced, _syncedAt) = (inputs, time.GetTimestamp());
     }
 
-    private async Task SyncAsync(ClusterView cluster, CancellationToken cancel)
+    private async Task SyncAsync(ClusterView cluster, object inputs, CancellationToken cancel)
     {
         member.Change(state => state with
         {
@@ -78,13 +78,17 @@ internal sealed class DefinitionSync(LocalMember member, MemberRun run, ClusterN
         if (!member.Definition.HasMembershipPorts)
             member.ReloadAuthorities();
         member.Save();
-        if (!_store.IsAvailable)
+
+        // Each query wakes all replicas. The stored definition changes only with the metadata, which this node's replica shows.
+        object? state = node.MetadataChanges is { } changes ? (inputs, member.State, changes) : null;
+        if (!_store.IsAvailable || (state?.Equals(_compared) == true && time.GetElapsedTime(_comparedAt) < RefreshPause))
             return;
         ClusterDefinition? stored = await _store.RefreshAsync(cancel);
         if (!run.Restart.IsCancellationRequested)
             member.Redefine(known => member.Input.Confirm(known, member.Node));
         if ((Leads || stored?.Id == member.Definition.Id) && !Wanted(member.Definition).IsSameAs(stored))
             await _store.ChangeAsync(Wanted, cancel);
+        (_compared, _comparedAt) = (state, time.GetTimestamp());
 
         ClusterDefinition Wanted(ClusterDefinition known)
         {
