@@ -358,4 +358,7 @@ public static class Feature
 
     /// <summary>The metadata holds alert targets, and nodes store and exchange the problem log.</summary>
     public const uint Alerts = 6;
+
+    /// <summary>An undo keeps the new key of a renamed object if it replaces that object under the old key.</summary>
+    public const uint KeptRenames = 6;
 }

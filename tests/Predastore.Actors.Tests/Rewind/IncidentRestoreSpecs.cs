@@ -56,6 +56,24 @@ public sealed class IncidentRestoreSpecs : RestoreBench
         Assert.Equal("m=1 moved=2 reused=5 x=3 y=4", Objects());
     }
 
+    [Theory]
+    [InlineData("a", "z")]
+    [InlineData("z", "a")]
+    public void Renamed_object_should_keep_its_new_key_if_the_undo_takes_it_from_the_old_one(string from, string to)
+    {
+        Run(new() { RaiseLevel = new() { Level = Feature.KeptRenames } });
+        BucketRow bucket = Bench.Bucket(versioning: Versioning.Enabled);
+        Put(bucket, $"{from}=1");
+        Overwrite(bucket, from);
+        ulong first = Bench.Index;
+        var rename = new RenameKey { Bucket = "b", Source = from, Destination = to, Origin = Script };
+        var marker = new DeleteItem { Key = from, VersionId = Run(new() { RenameKey = rename }).Deletes[0].MarkerVersionId };
+        Run(new() { DeleteVersions = new() { Bucket = "b", Origin = Script, Items = { marker } } });
+
+        Assert.Equal([$"{to} Renamed"], LeftOut(Restore(Incident(bucket, first, Bench.Index))));
+        Assert.Equal(new[] { $"{from}=1", $"{to}=script" }.Order(StringComparer.Ordinal), Objects().Split(' '));
+    }
+
     [Fact]
     public void Incident_should_bring_back_a_deleted_bucket_with_its_settings_and_without_what_was_lost()
     {

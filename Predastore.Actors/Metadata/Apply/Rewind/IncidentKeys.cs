@@ -132,15 +132,20 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
         if (RenamedFrom(source.Version) is { } earlier)
             return renamesLeft > 0 && ComesBack(earlier, renamesLeft - 1, visited);
         (string key, string etag) = (source.Version.Key, source.Version.Etag);
-        if (Current(key)?.Etag == etag)
-            return true;
         var found = new IncidentProgress();
         Search(key, found, SourceRowsMax);
+        if (Current(key)?.Etag == etag && !(rows.Cluster()!.FeatureLevel >= Feature.KeptRenames && MayLose(key, etag, found)))
+            return true;
         return found is { IsComplete: true, FirstChange: > 0 } && plan.Covers(key) && plan.Target.RefusalOfKey(key) is null
             && !IsChanged(key, found) && _history.ObjectAt(key, found.FirstChange - 1) is { Evicted: false } wanted
             && wanted.Version.Etag == etag && admission.MayCopy(wanted.Version)
             && !(visited.Add(key) && IsLastKeyOfObject(key, found, visited));
     }
+
+    // The key has the object now, and this restore may reach that key later.
+    private bool MayLose(string key, string etag, IncidentProgress found)
+        => plan.Covers(key) && (!found.IsComplete || (found.FirstChange > 0 && !IsChanged(key, found)
+            && _history.ObjectAt(key, found.FirstChange - 1)?.Version.Etag != etag));
 
     // The object under its old key, if a rename of the incident has made this version.
     private PastRow? RenamedFrom(VersionRow? version)
