@@ -50,9 +50,8 @@ internal sealed class DiskSteps(WantedCluster wanted, ObservedCluster observed)
     private ReconcileStep? Add(WantedNode node)
     {
         ObservedNode? running = observed.Nodes.GetValueOrDefault(node.Node);
-        RingMember[] fresh = [.. node.Disks.Select(Respelled).Where(disk => !_ring.ContainsKey(disk.StorageId)
-            && _disks.GetValueOrDefault(disk.StorageId)?.State
-                is null or StorageState.StorageNormal or StorageState.StorageHealing
+        RingMember[] fresh = [.. node.Disks.Select(Respelled).Where(disk
+            => Reconciler.AddsToRing(observed.Ring, disk.StorageId, _disks.GetValueOrDefault(disk.StorageId)?.State)
             && running?.FailedDisks.Contains(disk.StorageId) != true)];
         if (fresh.Length == 0)
             return null;

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Raft.Core;
 
 namespace Predastore.Actors.Reconciliation;
@@ -12,6 +13,11 @@ public static class Reconciler
     /// <summary>What can be done or is awaited, most urgent first. The caller takes one step, and observes again.</summary>
     public static IReadOnlyList<ReconcileStep> Plan(WantedCluster wanted, ObservedCluster observed)
         => [.. new ReplicaSteps(wanted, observed).All(), .. new DiskSteps(wanted, observed).All()];
+
+    /// <summary>True if a disk of the definition has yet to enter the ring. Its state is null until it is registered.</summary>
+    public static bool AddsToRing(RingRow ring, uint disk, StorageState? state)
+        => state is null or StorageState.StorageNormal or StorageState.StorageHealing
+            && ring.Members.All(member => member.StorageId != disk);
 
     /// <summary>Why a node must not begin to leave; null if it may.</summary>
     public static string? WhyNotRemove(WantedCluster wanted, ObservedCluster observed, uint node, bool acceptsFewer)

@@ -2,6 +2,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
+using Predastore.Actors.Reconciliation;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Host.Status;
@@ -46,19 +47,24 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
 
     private async Task<StorageList> DrainAsync(StorageIds ids, CancellationToken cancel)
     {
-        // A drain would change nothing about such a disk, and the cluster would then fill it.
-        StorageEntry? joining = (await RequireKnownAsync(ids, cancel)).FirstOrDefault(
-            disk => disk is { InRing: false, State: DiskStates.Normal or DiskStates.Healing } && ids.Ids.Contains(disk.Id)
-                && Map.Storages.Any(listed => listed.Id == disk.Id));
-        if (joining is not null && _steps.IsAutomatic)
-        {
-            throw new AdminException(AdminFault.Refused, $"Disk {joining.Id} is new, and is about to join the ring. Drain it "
-                + "once 's3d admin disk list' shows it in the ring, or remove it with 's3d admin disk remove'.");
-        }
-
+        await RequireKnownAsync(ids, cancel);
+        await RefuseJoiningAsync(ids.Ids, cancel);
         foreach (uint id in ids.Ids)
             await node.Maintenance.Storages.DrainAsync(id, cancel);
         return await ListAsync(cancel);
+    }
+
+    // Taking such a disk out of the ring would change nothing, and the cluster would then fill it.
+    private async Task RefuseJoiningAsync(IReadOnlyList<uint> ids, CancellationToken cancel)
+    {
+        QueryResult rows = await node.Maintenance.Storages.RowsAsync(cancel);
+        StorageRow? joining = rows.Storages.FirstOrDefault(disk => ids.Contains(disk.Id)
+            && Reconciler.AddsToRing(rows.Rings[0], disk.Id, disk.State) && Map.Storages.Any(listed => listed.Id == disk.Id));
+        if (joining is not null && _steps.IsAutomatic)
+        {
+            throw new AdminException(AdminFault.Refused, $"Disk {joining.Id} is new, and is about to join the ring. Try again "
+                + "once 's3d admin disk list' shows it in the ring, or remove it with 's3d admin disk remove'.");
+        }
     }
 
     private async Task<StorageList> RemoveAsync(StorageIds ids, CancellationToken cancel)
@@ -103,6 +109,7 @@ internal sealed class RingAdmin(CurrentCluster current, ClusterNode node)
 
     private async Task<StorageList> ReplaceAsync(StorageReplacement ids, CancellationToken cancel)
     {
+        await RefuseJoiningAsync([ids.Old], cancel);
         await SetLeavingAsync([ids.By], false, cancel);
         await node.Maintenance.Storages.ReplaceAsync(ids.Old, Member(ids.By), cancel);
         return await ListAsync(cancel);

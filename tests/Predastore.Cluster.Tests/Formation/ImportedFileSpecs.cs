@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Text;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
+using Predastore.Shards.Placement;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Formation;
@@ -11,6 +13,7 @@ namespace Predastore.Cluster.Tests.Formation;
 public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(output, Shape)
 {
     private const string SecondKey = "second", SecondSecret = "the-second-secret";
+    private const int WeightMax = 1000;
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
@@ -43,6 +46,27 @@ public sealed class ImportedFileSpecs(ITestOutputHelper output) : ClusterSpecs(o
             && status.Warns("omits disk 102") && status.Warns("that node runs at"));
 
         await JoinAsync();
+    });
+
+    [Fact]
+    public Task Disk_that_waits_to_join_the_ring_should_be_neither_drained_nor_replaced() => Cluster.RunAsync(async () =>
+    {
+        // A disk that the file omits stays in the ring, so the weights of the next ones do not fit.
+        string file = await File.ReadAllTextAsync(Files.ConfigFile);
+        ListHeavyDisks(101, 1);
+        await StatusAsync(status => Serves(status, disks: 3) && status.Ring.Epoch == 2);
+        ListHeavyDisks(102, Ring.WeightSumMax / WeightMax);
+        await StatusAsync(status => status.Warns("the weights may sum"));
+
+        foreach (string words in (string[])["drain --id 102", "replace --id 102 --by 1"])
+        {
+            CommandResult refused = await Cluster.Admin.TryAdminAsync(["disk", .. words.Split(' ')]);
+            Assert.Contains("Disk 102 is new, and is about to join the ring", refused.Error, StringComparison.Ordinal);
+        }
+
+        void ListHeavyDisks(int first, int count) => Administrator.Replace(Files.ConfigFile, Encoding.UTF8.GetBytes(
+            file + string.Concat(Enumerable.Range(first, count).Select(
+                id => $"{ClusterFileText.Disk(id, node: 1, Cluster.Network)}weight = {WeightMax}\n"))));
     });
 
     private static bool Serves(ClusterStatus status, int disks) => status.Storages.Count(disk => disk.State == "ok") == disks;
