@@ -39,7 +39,7 @@ public sealed partial class Episode
     {
         Revision = revision,
         Severity = problem.Severity,
-        Message = string.Concat(problem.Message.EnumerateRunes().Take(MessageCharsMax)),
+        Message = ShortText.Cut(problem.Message, MessageCharsMax),
         Command = problem.Command,
         Node = problem.Node ?? 0,
         Cause = problem.Cause ?? "",

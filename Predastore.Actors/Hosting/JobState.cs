@@ -1,4 +1,5 @@
 using Predastore.Actors.Problems;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Hosting;
 
@@ -46,7 +47,7 @@ public sealed record JobState(string Name, JobPlace Place)
     internal JobState After(string? fault, TimeProvider time) => fault is null ? this with { Rounds = Rounds + 1 } : this with
     {
         Faults = Faults + 1,
-        LastFault = string.Concat(fault.ReplaceLineEndings(" ").EnumerateRunes().Take(FaultCharsMax)).TrimEnd('.'),
+        LastFault = ShortText.Cut(fault.ReplaceLineEndings(" "), FaultCharsMax).TrimEnd('.'),
         LastFaultMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
     };
 }

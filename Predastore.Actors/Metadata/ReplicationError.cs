@@ -1,3 +1,5 @@
+using Predastore.Shards;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>Errors that fit into a row.</content>
@@ -9,6 +11,6 @@ public sealed partial class ReplicationError
     public static ReplicationError Of(ReplicationFaultKind fault, string text) => new()
     {
         Fault = fault,
-        Text = text.Length <= TextCharsMax ? text : string.Concat(text.EnumerateRunes().Take(TextCharsMax)),
+        Text = ShortText.Cut(text, TextCharsMax),
     };
 }

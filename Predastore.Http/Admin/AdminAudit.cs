@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Requests;
+using Predastore.Shards;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Admin;
@@ -59,8 +60,7 @@ public static class AdminAudit
     {
         if (ChangeScope.Current?.Describe(command) is not { } row)
             return command;
-        row.Target = $"{row.Target} {string.Concat(detail.EnumerateRunes().Take(DetailCharsMax))}".Trim()
-            + (detail.EnumerateRunes().Count() > DetailCharsMax ? "..." : "");
+        row.Target = $"{row.Target} {ShortText.WithEllipsis(detail, DetailCharsMax)}".Trim();
         command.Audit = row;
         return command;
     }

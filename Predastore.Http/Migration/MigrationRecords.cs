@@ -6,6 +6,7 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
+using Predastore.Shards;
 
 namespace Predastore.Http.Migration;
 
@@ -103,8 +104,7 @@ internal sealed class MigrationRecords(Gate gate)
     public async Task<BucketRow?> BucketAsync(string name, CancellationToken cancel)
         => (await Rows.QueryAsync(new Query { GetBucket = new GetBucket { Name = name } }, cancel)).Bucket;
 
-    private static string Truncate(string text, int charsMax)
-        => string.Concat(text.Replace('\0', ' ').EnumerateRunes().Take(charsMax));
+    private static string Truncate(string text, int charsMax) => ShortText.Cut(text.Replace('\0', ' '), charsMax);
 
     private static AdminException NoRemote(string? name) => name is null
         ? new(AdminFault.Invalid, "The name of the remote is missing.")

@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Xml;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 using XmlNode = Predastore.Http.Protocol.XmlNode;
 
 namespace Predastore.Http.Remotes;
@@ -52,7 +53,7 @@ internal sealed class RemoteResponse(HttpResponseMessage message, byte[]? body) 
             : null;
 
     /// <summary>Shortens untrusted text and removes its control characters.</summary>
-    public static string Quote(string text) => SafeText.Line(string.Concat(text.EnumerateRunes().Take(QuoteCharsMax)));
+    public static string Quote(string text) => SafeText.Line(ShortText.Cut(text, QuoteCharsMax));
 
     /// <summary>Quotes the first few names, and counts the rest.</summary>
     public static string QuoteAll(IReadOnlyCollection<string> names)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Predastore.Http.Protocol;
+using Predastore.Shards;
 
 namespace Predastore.Http.Requests;
 
@@ -75,5 +76,5 @@ internal sealed record AuditedCall(string Action, bool Changes, string? Target)
         => string.Join(' ', all.Where(one => Naming.Contains(one.Name) && one.Value.Length > 0).Select(one => $"{one.Name}={one.Value}")) is { Length: > 0 } text
             ? Cut(text) : null;
 
-    private static string Cut(string text) => string.Concat(text.EnumerateRunes().Take(TextMax));
+    private static string Cut(string text) => ShortText.Cut(text, TextMax);
 }

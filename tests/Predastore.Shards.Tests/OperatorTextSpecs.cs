@@ -21,6 +21,13 @@ public sealed class OperatorTextSpecs
             Assert.Equal(((whole * 1000L) + thousandths) * unit.Item2 * 10, duration.Ticks);
         });
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData("a\U0001F600", "a\U0001F600")]
+    [InlineData("a\U0001F600b", "a\U0001F600...")]
+    public void Text_should_be_shortened_between_characters(string text, string shortened)
+        => Assert.Equal((shortened.TrimEnd('.'), shortened), (ShortText.Cut(text, 2), ShortText.WithEllipsis(text, 2)));
+
     [Fact]
     public void Duration_should_be_the_sum_of_its_parts() => Gen.Int[0, 999].Array[5].Seeded().Sample(parts =>
     {

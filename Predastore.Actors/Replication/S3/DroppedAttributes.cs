@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Replication.S3;
 
@@ -72,7 +73,7 @@ internal static class DroppedAttributes
     /// <summary>The names as a row stores them. Tags come first, because a comparison needs all of those.</summary>
     public static List<string> Bounded(IEnumerable<string> names)
     {
-        List<string> all = [.. names.Select(name => IsTag(name) ? name : string.Concat(name.EnumerateRunes().Take(NameLengthMax)))
+        List<string> all = [.. names.Select(name => IsTag(name) ? name : ShortText.Cut(name, NameLengthMax))
             .Distinct().OrderBy(name => !IsTag(name)).ThenBy(name => name, StringComparer.Ordinal)];
         return all.Count <= NamesMax ? all : [.. all.Take(NamesMax - 1), More];
     }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
 using Predastore.Shards.Disk;
 using static Predastore.Host.Deployment.Directories.StorePaths;
@@ -48,8 +49,9 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
     /// Updates the directories that have this node's member file, one of its disks, or its metadata. The node reports a disk
     /// that fails.
     /// </summary>
-    public void Update(MemberState state, byte[] clusterFile) => _upkeep.Run((state, Convert.ToHexString(clusterFile)), () =>
+    public void Update(MemberState state, ClusterAuthority authority) => _upkeep.Run((state, authority), () =>
     {
+        byte[] clusterFile = GeneratedClusterFile.TextOf(state, authority);
         _cluster ??= DataOf;
         foreach (string directory in directories.Where(one => IsOwn(one, state)))
         {

@@ -25,7 +25,6 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
     private DirectorySetup _setup = null!;
     private JoinTerms? _terms;
 
-    private GeneratedText? _generated;
 
     public override bool IsSettingUp => _setup.IsPending;
 
@@ -77,14 +76,7 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
     public override ClusterMap MapOf(LocalMember member)
         => DefinitionMap.Of(member.Definition, StorePaths.ClusterFileOf(storage.Home));
 
-    // An idle member saves the same state every few seconds, to repair damaged copies.
-    public override void Save(LocalMember member, MemberState state)
-    {
-        ClusterAuthority authority = member.Authority;
-        if (_generated is not { } last || !ReferenceEquals(last.State, state) || last.Authority != authority)
-            _generated = last = new(state, authority, GeneratedClusterFile.TextOf(state, authority));
-        _directories.Update(state, last.Text);
-    }
+    public override void Save(LocalMember member, MemberState state) => _directories.Update(state, member.Authority);
 
     public override MemberState? ReadSaved(LocalMember member) => MemberDirectories.StateIn(_location.Home);
 
@@ -114,6 +106,4 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
                 run.Plan.Self.Accounts, OfferedAccounts.InForce(member.Secrets.Accounts, newest, run.Root)))
             ? "the settings and access keys of the cluster files"
             : null;
-
-    private sealed record GeneratedText(MemberState State, ClusterAuthority Authority, byte[] Text);
 }

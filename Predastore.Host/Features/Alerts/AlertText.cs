@@ -37,9 +37,9 @@ internal static class AlertText
         return string.Join("\n\n", paragraphs);
     }
 
-    public static string MailSubject(AlertMessage message) => string.Concat(SafeText.Line(
-        $"[{message.Cluster}] {message.Title}{(message.Problems is [var first, ..] ? $": {first.Subject}" : "")}")
-        .EnumerateRunes().Take(MailSubjectCharsMax));
+    public static string MailSubject(AlertMessage message) => ShortText.Cut(
+        SafeText.Line($"[{message.Cluster}] {message.Title}{(message.Problems is [var first, ..] ? $": {first.Subject}" : "")}"),
+        MailSubjectCharsMax);
 
     /// <summary>The text stands in a code block, which it cannot end.</summary>
     public static string Chat(AlertMessage message)

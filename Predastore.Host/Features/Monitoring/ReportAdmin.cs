@@ -22,7 +22,7 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
     [
         CensusActions.Count.By(CountAsync),
         TraceActions.Watch.By(WatchAsync),
-        TrafficActions.Show.By(cancel => Task.WhenAll(current.Now.Nodes.Select(number => TrafficAsync(number, cancel)))),
+        TrafficActions.Show.By(TrafficAsync),
     ];
 
     private Task<CensusResult> CountAsync(CensusStep step, CancellationToken cancel)
@@ -68,7 +68,11 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
             $"There is no such operation. Specify one such as {Spelling.Closest(name, known) ?? "PutObject"}.");
     }
 
-    private async Task<NodeTraffic> TrafficAsync(uint number, CancellationToken cancel)
-        => new(number, number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel),
-            ClusterNames.Of(current, node).OfNode(number));
+    private Task<NodeTraffic[]> TrafficAsync(CancellationToken cancel)
+    {
+        var names = ClusterNames.Of(current, node);
+        return Task.WhenAll(current.Now.Nodes.Select(async number => new NodeTraffic(
+            number, number == node.Node ? traffic.Report() : await node.Reports.TrafficOfAsync(number, cancel),
+            names.OfNode(number))));
+    }
 }

@@ -152,9 +152,7 @@ public static class AvailabilityProblems
             yield break;
 
         // A key of 1,024 bytes would push the other problems out of a chat message.
-        string? first = damage.FirstLost?.EnumerateRunes().Skip(LostNameCharsMax).Any() == true
-            ? $"{string.Concat(damage.FirstLost.EnumerateRunes().Take(LostNameCharsMax))}..."
-            : damage.FirstLost;
+        string? first = damage.FirstLost is { } lost ? ShortText.WithEllipsis(lost, LostNameCharsMax) : null;
         string which = (first, count) switch
         {
             (null, _) => "",

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
+using Predastore.Http.Admin.Traffic;
 
 namespace Predastore.Cluster.Tests.Formation;
 
@@ -26,6 +27,9 @@ public sealed class NameSpecs : HostsSpecs
         await _hosts.StopAsync(3);
         await _hosts.PrintsAsync(1, $"Node {node} has shut down [node {node} = {host}]");
         Assert.Matches($@"{Regex.Escape(disk)} +│ in +│ unreachable", await _hosts.AdminAsync(1, "disk", "list"));
+        Assert.Contains(
+            $"[disk {id} = {disk}]", (await _hosts.AdminAsync(1, "disk", "scrub")).ReplaceLineEndings(""), StringComparison.Ordinal);
+        Assert.Equal(host, (await _hosts.Admin.CallAsync(TrafficActions.Show, new())).Single(one => one.Node == node).Name);
         Assert.Matches($@"{node} +│ {Regex.Escape(host)} +│ down, maintenance", await _hosts.AdminAsync(1, "node", "list"));
         Assert.Matches(
             $"predastore_peer_info{{(?=.*peer=\"{node}\")(?=.*name=\"{Regex.Escape(host)}\").*}} 1",

@@ -40,7 +40,7 @@ public sealed class MemberDirectorySpecs : FolderSpecs
         var foreign = new MemberDirectories([_paths[1]]);
         _directories.Create(_state);
         foreign.Create(_state with { Node = 1 });
-        _directories.Update(_state, [1]);
+        _directories.Update(_state, ClusterAuthority.CreateRandom());
 
         Assert.Equal(1u, foreign.Read()!.Node);
         Assert.Contains("different nodes", Assert.Throws<StartupException>(() => _directories.Read()).Message);
