@@ -27,8 +27,7 @@ public sealed class NameSpecs : HostsSpecs
         await _hosts.StopAsync(3);
         await _hosts.PrintsAsync(1, $"Node {node} has shut down [node {node} = {host}]");
         Assert.Matches($@"{Regex.Escape(disk)} +│ in +│ unreachable", await _hosts.AdminAsync(1, "disk", "list"));
-        Assert.Contains(
-            $"[disk {id} = {disk}]", (await _hosts.AdminAsync(1, "disk", "scrub")).ReplaceLineEndings(""), StringComparison.Ordinal);
+        Assert.Contains($"[disk {id} = {disk}]", (await _hosts.AdminAsync(1, "disk", "scrub")).ReplaceLineEndings(""));
         Assert.Equal(host, (await _hosts.Admin.CallAsync(TrafficActions.Show, new())).Single(one => one.Node == node).Name);
         Assert.Matches($@"{node} +│ {Regex.Escape(host)} +│ down, maintenance", await _hosts.AdminAsync(1, "node", "list"));
         Assert.Matches(
