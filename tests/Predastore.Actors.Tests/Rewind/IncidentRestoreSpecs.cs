@@ -72,6 +72,7 @@ public sealed class IncidentRestoreSpecs : RestoreBench
 
         Assert.Equal([$"{to} Renamed"], LeftOut(Restore(Incident(bucket, first, Bench.Index))));
         Assert.Equal(new[] { $"{from}=1", $"{to}=script" }.Order(StringComparer.Ordinal), Objects().Split(' '));
+        WriteGoldenLog($"rewind-kept-rename-{to}");
     }
 
     [Fact]
