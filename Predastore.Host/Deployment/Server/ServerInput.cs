@@ -25,7 +25,6 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
     private DirectorySetup _setup = null!;
     private JoinTerms? _terms;
 
-
     public override bool IsSettingUp => _setup.IsPending;
 
     public override bool HasData => _directories.DataOf is not null;
