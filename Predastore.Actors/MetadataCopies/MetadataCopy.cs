@@ -93,7 +93,7 @@ public sealed class MetadataCopy
             throw new IOException($"{diskDirectory} is not mounted");
         string name = RandomNumberGenerator.GetHexString(NameChars, lowercase: true);
         var copy = new MetadataCopy(disk, Path.Combine(diskDirectory, RootName, name), start) { IsUnfinished = true };
-        disk.CreateDurableDirectory(copy.Directory);
+        disk.CreateDurableDirectory(copy.Directory, existing: diskDirectory);
         copy.Write(UnfinishedName, []);
         disk.SyncDirectory(copy.Directory);
         return copy;

@@ -7,8 +7,14 @@ public static class DiskExtensions
     /// Creates a directory with its parents, and syncs every new level in the level above it. The lowest existing level also counts as new, because
     /// the process that created it may have been killed before the sync.
     /// </summary>
-    /// <exception cref="IOException">A level could not be made or synced.</exception>
-    public static void CreateDurableDirectory(this IDisk disk, string path)
+    /// <param name="disk">The files.</param>
+    /// <param name="path">The directory.</param>
+    /// <param name="existing">
+    /// A directory that is never created, like those above it. Pass one whenever the disk is in use: if it has been unmounted, they would
+    /// be created on the system disk.
+    /// </param>
+    /// <exception cref="IOException">A level could not be made or synced, or <paramref name="existing"/> is missing.</exception>
+    public static void CreateDurableDirectory(this IDisk disk, string path, string? existing = null)
     {
         var missing = new Stack<string>();
         var level = Path.GetFullPath(path);
@@ -19,6 +25,8 @@ public static class DiskExtensions
                 break;
             level = parent;
         }
+        if (existing is not null && missing.TryPeek(out var highest) && IsAtOrAbove(highest, existing))
+            throw new DirectoryNotFoundException($"{existing} has disappeared");
         if (Path.GetDirectoryName(level) is { } above)
             SyncIfOurs(disk, above);
         foreach (var directory in missing)
@@ -28,6 +36,9 @@ public static class DiskExtensions
                 disk.SyncDirectory(parent);
         }
     }
+
+    private static bool IsAtOrAbove(string directory, string path) => $"{Path.GetFullPath(path)}{Path.DirectorySeparatorChar}"
+        .StartsWith($"{Path.TrimEndingDirectorySeparator(directory)}{Path.DirectorySeparatorChar}", StringComparison.Ordinal);
 
     private static void SyncIfOurs(IDisk disk, string directory)
     {

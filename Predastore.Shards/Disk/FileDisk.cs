@@ -35,13 +35,7 @@ public sealed class FileDisk : IDisk
     public bool Exists(string path) => Path.Exists(path);
 
     /// <inheritdoc/>
-    public void CreateDirectory(string path) => Typed(() =>
-    {
-        if (OperatingSystem.IsWindows())
-            Directory.CreateDirectory(path);
-        else
-            Directory.CreateDirectory(path, DirectoryMode);
-    });
+    public void CreateDirectory(string path) => Typed(() => NativeDisk.CreateDirectory(path, DirectoryMode));
 
     /// <inheritdoc/>
     public void DeleteFile(string path) => Delete(() => File.Delete(path));

@@ -26,7 +26,10 @@ public interface IDisk
     /// <summary>True if a file or a directory stands at <paramref name="path"/>.</summary>
     bool Exists(string path);
 
-    /// <summary>Creates a directory and its parents; no error if it is there.</summary>
+    /// <summary>
+    /// Creates a directory; no error if it is there. It creates no parent, which may be missing because its disk is not mounted.
+    /// </summary>
+    /// <exception cref="DirectoryNotFoundException">The parent does not exist.</exception>
     void CreateDirectory(string path);
 
     /// <summary>Deletes a file; no error if it is missing.</summary>

@@ -132,12 +132,9 @@ public static class IdentityFile
         }
     }
 
-    /// <summary>Writes the identity durably, replacing an older one atomically; creates the data path if missing.</summary>
+    /// <summary>Writes the identity durably, replacing an older one atomically. The data path must exist.</summary>
     public static void Write(IDisk disk, string dataPath, DiskIdentity identity)
-    {
-        disk.CreateDurableDirectory(dataPath);
-        disk.ReplaceFile(Path.Combine(dataPath, Name), Encode(identity));
-    }
+        => disk.ReplaceFile(Path.Combine(dataPath, Name), Encode(identity));
 
     /// <summary>Raises the boot count durably: a copy of the data path that was taken before is behind it.</summary>
     /// <returns>The identity as it is written now.</returns>

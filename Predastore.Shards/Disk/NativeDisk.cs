@@ -83,6 +83,31 @@ internal static partial class NativeDisk
         }
     }
 
+    /// <summary>Unlike <see cref="Directory.CreateDirectory(string)"/>, this creates no parent.</summary>
+    public static void CreateDirectory(string path, UnixFileMode mode)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            if (new DirectoryInfo(path) is { Parent.Exists: false })
+                throw NoParent();
+            Directory.CreateDirectory(path);
+            return;
+        }
+        if (MakeDirectory(path, (uint)mode) == 0)
+            return;
+        var error = Marshal.GetLastPInvokeError();
+        if (Directory.Exists(path))
+            return;
+        throw error switch
+        {
+            Enoent => NoParent(),
+            Eacces or Eperm => new UnauthorizedAccessException($"Access to the path '{path}' is denied."),
+            _ => Error("mkdir", path, error),
+        };
+
+        Exception NoParent() => new DirectoryNotFoundException($"{path} cannot be created, because its parent directory is missing");
+    }
+
     public static void SyncDirectory(string path)
     {
         // Windows has no fsync of a directory; NTFS journals names itself.
@@ -155,6 +180,9 @@ internal static partial class NativeDisk
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(int descriptor);
+
+    [LibraryImport("libc", EntryPoint = "mkdir", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int MakeDirectory(string path, uint mode);
 
     [LibraryImport("libc", EntryPoint = "syncfs")]
     private static partial int SyncFs(int descriptor);

@@ -74,7 +74,7 @@ public sealed class RocksKvFactory : IOrderedKvFactory
         var space = ReserveOf is null ? null : new DatabaseSpace(ReserveOf(directory), directory, options.MemtableBytes);
         using var loan = space?.ForOpen();
         // RocksDB syncs its own directory but not the ones above it: without this a power cut loses the whole database.
-        _disk.CreateDurableDirectory(directory);
+        _disk.CreateDurableDirectory(directory, existing: Path.GetDirectoryName(Path.GetFullPath(directory)));
         RocksLogCheck.RequireOwnRecords(directory);
         options = RocksClaim.Fit(options, _disk.Space(directory).TotalBytes);
         // On a full disk, preallocation would use up what the reserve lends. Btrfs would keep what a file does not need.

@@ -140,7 +140,7 @@ public static class IndexPlace
     {
         string partial = $"{to}.copying";
         disk.DeleteDirectory(partial);
-        disk.CreateDurableDirectory(partial);
+        disk.CreateDurableDirectory(partial, existing: Path.GetDirectoryName(to));
         try
         {
             foreach (string name in disk.List(from).Where(name => !Directory.Exists(Path.Combine(from, name))))

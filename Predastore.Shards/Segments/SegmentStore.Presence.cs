@@ -36,6 +36,9 @@ public sealed partial class SegmentStore
     /// <summary>Takes the owner's finding that the open files are no longer those at the paths.</summary>
     public void NoteVanished(string why) => _failure = _vanished = why;
 
+    private static void CreateSegmentsFolder(IDisk disk, SegmentStoreOptions options) => disk.CreateDurableDirectory(
+        Path.Combine(options.Directory, SegmentsFolder), existing: options.WatchesFolder ? options.Directory : null);
+
     private string? LookFor(IEnumerable<Segment> segments, bool polls = false)
     {
         if (!_options.WatchesFolder || _vanished is not null)

@@ -31,7 +31,7 @@ public sealed partial class SegmentStore
         IDisk disk, IOrderedKvFactory kv, SegmentStoreOptions options, IExtentVerifier? verifier = null)
     {
         Validate(options);
-        disk.CreateDurableDirectory(Path.Combine(options.Directory, SegmentsFolder));
+        CreateSegmentsFolder(disk, options);
         kv.Delete(options.IndexPath);
         using var index = kv.Open(options.IndexPath, new OrderedKvOptions());
         var scratch = $"{options.IndexPath}.found";

@@ -21,7 +21,7 @@ public sealed partial class SegmentStore
     public static SegmentStore Open(IDisk disk, IOrderedKvFactory kv, SegmentStoreOptions options, DiskHealth? health = null)
     {
         Validate(options);
-        disk.CreateDurableDirectory(Path.Combine(options.Directory, SegmentsFolder));
+        CreateSegmentsFolder(disk, options);
         var files = ListSegments(disk, options.Directory);
         var index = OpenIndex(kv, options, files.Count > 0);
         try

@@ -16,6 +16,7 @@ public sealed record SegmentStoreOptions(string Directory, Guid ClusterId, uint 
 
     /// <summary>
     /// True to acknowledge a commit only while the identity file, the index and the segments are still at their paths.
+    /// The directory must then exist already.
     /// </summary>
     public bool WatchesFolder { get; init; }
 

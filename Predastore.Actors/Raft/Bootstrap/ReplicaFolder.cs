@@ -104,7 +104,7 @@ public sealed class ReplicaFolder
     {
         if (Identity is not null)
             throw new InvalidOperationException($"{_path} already belongs to cluster {Identity.ClusterId}.");
-        _disk.CreateDurableDirectory(JournalPath);
+        _disk.CreateDurableDirectory(JournalPath, existing: _path);
         JournalMarker.Write(_databases, JournalPath, Self.Incarnation);
         WriteCluster(clusterId, initial);
 

@@ -81,6 +81,7 @@ internal sealed class MirrorDatabases(MirrorSet set, IOrderedKvFactory databases
             // RocksDB would make an empty one.
             if (!Has(place) && set.Members.Any(Has))
                 throw new KvException(KvFailure.Damaged, $"{place[name]} is missing");
+            set.Disk.CreateDirectory(place[MirrorFiles.State]);
             database = databases.Open(place[name], options);
         }
         catch (IOException error) when (error is not KvException { Failure: KvFailure.Locked })

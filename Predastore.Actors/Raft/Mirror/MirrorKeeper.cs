@@ -112,7 +112,7 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
                 : Disk.Exists(disk);
             if (!isThere)
                 return;
-            Disk.CreateDurableDirectory(place.Folder);
+            Disk.CreateDurableDirectory(place.Folder, existing: place.Disk ?? Path.GetDirectoryName(place.Folder));
 
             // A stamp that fails holds up the journal, and delays the next try by up to minutes.
             if (isRetry)

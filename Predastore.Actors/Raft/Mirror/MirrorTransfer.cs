@@ -62,7 +62,7 @@ internal sealed class MirrorTransfer
         // A folder that is made anew here would lie below the mount point of a disk that is gone.
         if (!_disk.Exists(_place[MirrorStamp.FileName]))
             throw new IOException($"{_place.Folder} has disappeared");
-        _disk.CreateDurableDirectory(_target);
+        _disk.CreateDurableDirectory(_target, existing: _place.Folder);
         IReadOnlyList<string> names = [];
         Dictionary<string, uint?> checksums = [];
         AtSource(() =>

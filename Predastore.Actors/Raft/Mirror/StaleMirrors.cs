@@ -38,14 +38,14 @@ internal static class StaleMirrors
         }
 
         string[] files = [.. MirrorFiles.Entries(disk, place).Select(name => place[name])];
+        var quarantine = new Quarantine(disk, place.Folder);
         if (verified is null || (IncarnationOf(disk, place) ?? replica) != replica)
         {
             // It has another history, which may be newer than the one that was restored.
-            Quarantine.Move(disk, files, place[$"{MirrorSettings.SetAsidePrefix}{MirrorSet.NewId():x}"]);
+            quarantine.Move(files, place[$"{MirrorSettings.SetAsidePrefix}{MirrorSet.NewId():x}"]);
         }
         else if (place.IsSuspect || !Opens(disk, place, verified.Name))
         {
-            var quarantine = new Quarantine(disk, place.Folder);
             quarantine.Add(files);
             quarantine.Trim();
         }

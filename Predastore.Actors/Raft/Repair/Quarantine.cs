@@ -21,10 +21,10 @@ internal sealed class Quarantine(IDisk disk, string parent)
 
     public int NextNumber => Numbers().LastOrDefault() + 1;
 
-    /// <summary>Moves files and directories into a directory, durably.</summary>
-    public static void Move(IDisk disk, IEnumerable<string> paths, string target)
+    /// <summary>Moves files and directories into another directory of the replica, durably.</summary>
+    public void Move(IEnumerable<string> paths, string target)
     {
-        disk.CreateDurableDirectory(target);
+        disk.CreateDurableDirectory(target, existing: parent);
         foreach (string path in paths)
         {
             disk.Rename(path, Path.Combine(target, Path.GetFileName(path)));
@@ -37,7 +37,7 @@ internal sealed class Quarantine(IDisk disk, string parent)
     public string Add(string[] paths, string subdirectory = "")
     {
         string entry = Path.Combine(PathOf(NextNumber), subdirectory);
-        Move(disk, paths, entry);
+        Move(paths, entry);
         return entry;
     }
 

@@ -101,7 +101,7 @@ internal sealed class ReplicaReplacement(IDisk disk, string folder, IEnumerable<
         string[] paths = [.. MirrorFiles.Entries(disk, directory).Append(MirrorStamp.FileName)
             .Select(name => Path.Combine(directory, name)).Where(disk.Exists)];
         if (paths.Length > 0)
-            Quarantine.Move(disk, paths, TargetIn(directory, request));
+            new Quarantine(disk, directory).Move(paths, TargetIn(directory, request));
     }
 
     // A disk went back with its host, even if its own boot count does not show it. The cluster heals a disk with a low count.

@@ -147,7 +147,7 @@ public sealed class ReplicaReplacementSpecs
     private static MemoryDisk Filled()
     {
         var disk = new MemoryDisk();
-        IdentityFile.Write(disk, "/disk", new(Guid.NewGuid(), IdentityKind.Storage, 1, Guid.NewGuid(), Incarnation: 0, Boots: 7));
+        disk.Format("/disk", new(Guid.NewGuid(), IdentityKind.Storage, 1, Guid.NewGuid(), Incarnation: 0, Boots: 7));
         foreach (string path in Copies.SelectMany(copy => Names.Select(name => $"{copy}/{name}")))
         {
             disk.CreateDurableDirectory(Path.GetDirectoryName(path)!);

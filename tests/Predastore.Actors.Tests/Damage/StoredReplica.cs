@@ -40,7 +40,7 @@ internal sealed class StoredReplica : IDisposable
     {
         _disks = [.. Enumerable.Range(0, disks).Select(disk => Path.Combine(Live, $"d{disk}"))];
         foreach (string disk in _disks)
-            IdentityFile.Write(Disk, disk, new DiskIdentity(Cluster, IdentityKind.Storage, 1, Guid.NewGuid(), 0, 1));
+            Disk.Format(disk, new DiskIdentity(Cluster, IdentityKind.Storage, 1, Guid.NewGuid(), 0, 1));
         using var bench = new Bench();
         BucketRow bucket = bench.Bucket();
         for (int key = 0; key < Objects; key++)

@@ -184,6 +184,21 @@ public sealed class MetadataCopyWorkerSpecs
     }
 
     [Fact]
+    public async Task Disk_that_vanishes_while_its_copy_is_begun_should_not_be_recreated()
+    {
+        using var bench = new MetadataCopyBench(3, 1);
+        bench.Disk.Fault = call =>
+        {
+            if (call.Kind == DiskCallKind.CreateDirectory && call.Path.StartsWith("/d1", StringComparison.Ordinal))
+                bench.Memory.DeleteDirectory("/d1");
+            return null;
+        };
+        await bench.SettleAsync();
+        Assert.False(bench.Memory.Exists("/d1"));
+        Assert.Equal("d2 d3", bench.DisksWith());
+    }
+
+    [Fact]
     public async Task Hanging_disk_should_hand_over_its_copy()
     {
         using var bench = new MetadataCopyBench(3, 1);

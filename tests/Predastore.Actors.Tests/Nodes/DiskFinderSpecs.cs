@@ -22,8 +22,7 @@ public sealed class DiskFinderSpecs
         Guid cluster = Guid.NewGuid();
         uint[] ids = [1, 2, 3];
         foreach (uint id in ids.Where(id => holds[(int)id - 1] != '-'))
-            IdentityFile.Write(
-                disk, $"/d{id}", new(cluster, IdentityKind.Storage, (uint)holds[(int)id - 1] - '0', Guid.NewGuid(), 0, 1));
+            disk.Format($"/d{id}", new(cluster, IdentityKind.Storage, (uint)holds[(int)id - 1] - '0', Guid.NewGuid(), 0, 1));
         var finder = new DiskFinder(disk, cluster, ids.ToDictionary(id => id, id => new DiskPath(id, $"/d{id}")));
 
         string got = "";

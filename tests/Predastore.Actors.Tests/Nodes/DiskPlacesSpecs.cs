@@ -39,7 +39,7 @@ public sealed class DiskPlacesSpecs
     public void Only_the_noted_disk_should_be_taken_on_the_file_system_beneath()
     {
         Places("", Own).Note(_identity, Folder);
-        _disk.CreateDirectory($"{Folder}/segments");
+        _disk.CreateDurableDirectory($"{Folder}/segments");
         IdentityFile.Write(_disk, Folder, _identity);
         Assert.Null(Places("").WhyUnmounted(1, Folder));
         IdentityFile.Write(_disk, Folder, _identity with { DiskUuid = Guid.NewGuid() });
@@ -60,7 +60,7 @@ public sealed class DiskPlacesSpecs
     [InlineData("", "", false)]
     public void Disk_without_a_note_should_be_compared_with_the_others(string other, string own, bool refused)
     {
-        _disk.CreateDirectory("/srv/disk2/segments");
+        _disk.CreateDurableDirectory("/srv/disk2/segments");
         Assert.Equal(refused, Places("", other, own).WhyLikelyUnmounted(1, Folder, [Folder, "/srv/disk2"]) is not null);
     }
 

@@ -37,6 +37,7 @@ internal sealed partial class ReplicaGroup
         {
             (_all, Node, Folder) = (all, node, Path.Combine(all._folder, $"replica-{node}"));
             var disk = new FileDisk();
+            disk.CreateDurableDirectory(Folder);
             _machine = new MetadataMachine(Path.Combine(Folder, "state"), disk, Databases);
             _bulk = new RaftBulk(
                 new ShardClient(all._hub.Transport(node)), to => new Peer(to, "replica", (int)to), _machine, Group);

@@ -65,8 +65,10 @@ internal sealed class ScrubLine : IScaleLine
     private sealed class Elsewhere(string folder) : IOrderedKvFactory
     {
         public IOrderedKv Open(string directory, OrderedKvOptions options)
-            => new RocksKvFactory().Open(folder + directory, options);
+            => new RocksKvFactory().Open(PathOf(directory), options);
 
-        public void Delete(string directory) => new RocksKvFactory().Delete(folder + directory);
+        public void Delete(string directory) => new RocksKvFactory().Delete(PathOf(directory));
+
+        private string PathOf(string directory) => Path.Combine(folder, Path.GetFileName(directory));
     }
 }

@@ -1,5 +1,6 @@
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Disks;
@@ -19,7 +20,7 @@ public sealed class EmptyMetadataSpecs(ITestOutputHelper output)
         {
             var used = new DiskIdentity(
                 Guid.NewGuid(), IdentityKind.Storage, (uint)nodes, Guid.NewGuid(), Incarnation: 0, Boots: 7);
-            IdentityFile.Write(new FileDisk(), cluster.Files.StorageFolder(nodes), used);
+            new FileDisk().Format(cluster.Files.StorageFolder(nodes), used);
             foreach (int node in cluster.Nodes)
                 cluster.StartNode(node);
 

@@ -23,7 +23,7 @@ public sealed class FigureRecorderSpecs
 
     public FigureRecorderSpecs()
     {
-        _disk.CreateDirectory(Folder);
+        _disk.CreateDurableDirectory(Folder);
         _store = new(new FigureFile(_disk, Folder), new DiskQueue("test", 1, TimeProvider.System));
         _recorder = new(_store, Interval, _time)
         {

@@ -131,6 +131,8 @@ public abstract class DiskConformance
     {
         Fill("b", []);
         Fill("a", []);
+        Assert.Throws<DirectoryNotFoundException>(() => Disk.CreateDirectory(At("c/d")));
+        Disk.CreateDirectory(At("c"));
         Disk.CreateDirectory(At("c/d"));
         Disk.CreateDirectory(At("c/d"));
         Fill("c/d/e", [1]);

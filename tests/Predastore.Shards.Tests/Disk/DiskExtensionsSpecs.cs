@@ -31,6 +31,19 @@ public sealed class DiskExtensionsSpecs
         Assert.Throws<IOException>(() => disk.CreateDurableDirectory("/data/disk"));
     }
 
+    [Theory]
+    [InlineData("/mnt/d/a/b", "/mnt/d", false)]
+    [InlineData("/mnt/d/a/b", "/mnt/d/beside/", false)]
+    [InlineData("/mnt/d/a/b", "/mnt/d2", true)]
+    [InlineData("/mnt/d/a/b", "/mnt", true)]
+    public void Directory_that_should_exist_should_not_be_created(string path, string existing, bool isCreated)
+    {
+        var disk = new MemoryDisk();
+        disk.CreateDurableDirectory("/mnt/d2");
+        Assert.Equal(isCreated, Record.Exception(() => disk.CreateDurableDirectory(path, existing)) is null);
+        Assert.Equal((isCreated, isCreated), (disk.Exists("/mnt/d"), disk.Exists(path)));
+    }
+
     [SkippableFact]
     public void Directory_in_a_place_that_knows_no_sync_should_be_taken_as_it_is()
     {

@@ -31,7 +31,7 @@ public sealed class IdentityFileSpecs : FolderSpecs
     [Fact]
     public void Written_identity_should_be_read_back_and_replaced()
     {
-        var path = Path.Combine(Temp.Path, "a", "b");
+        var path = Temp.Path;
         IdentityFile.Write(_disk, path, Identity);
         Assert.Equal(Identity, IdentityFile.TryRead(_disk, path, Cluster, IdentityKind.Storage, 7));
         IdentityFile.Write(_disk, path, Identity with { Boots = 43 });

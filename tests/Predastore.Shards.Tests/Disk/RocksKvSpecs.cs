@@ -12,7 +12,7 @@ public sealed class RocksKvSpecs : OrderedKvConformance, IDisposable
 
     protected override IOrderedKvFactory Factory { get; } = new RocksKvFactory();
 
-    protected override string Directory => Path.Combine(_folder.Path, "above", "kv");
+    protected override string Directory => Path.Combine(_folder.Path, "kv");
 
     public void Dispose() => _folder.Dispose();
 
@@ -141,6 +141,13 @@ public sealed class RocksKvSpecs : OrderedKvConformance, IDisposable
             }
         });
         Assert.Equal(KvFailure.Damaged, e.Failure);
+    }
+
+    [Fact]
+    public void Database_should_not_recreate_the_directory_of_an_unmounted_disk()
+    {
+        Assert.Throws<DirectoryNotFoundException>(() => Factory.Open(Path.Combine(Directory, "index"), new OrderedKvOptions()));
+        Assert.False(Path.Exists(Directory));
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class CopyOnWriteSpecs : IDisposable
     public void Reserve_on_btrfs_should_consist_of_small_extents()
     {
         _disk.IsNamed = true;
-        _disk.CreateDirectory("/d/db");
+        _disk.CreateDurableDirectory("/d/db");
         _disk.Open(RocksKvFactory.MarkOf("/d/db"), DiskOpenMode.CreateNew).Dispose();
 
         Assert.Null(new SpaceReserve(_disk, "/d", () => true).Prepare("/d/db", 1));

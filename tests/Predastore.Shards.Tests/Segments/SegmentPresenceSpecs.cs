@@ -42,6 +42,18 @@ public sealed class SegmentPresenceSpecs : IDisposable
         Assert.False(Assert.Throws<StoreFailedException>(() => store.Reserve(Request(Key(3)))).NoSpace);
     }
 
+    [Fact]
+    public void Store_and_identity_should_not_recreate_a_directory_that_has_vanished()
+    {
+        var disk = new MemoryDisk();
+        SegmentStoreOptions options = Tiny("/disk") with { WatchesFolder = true };
+        var identity = new DiskIdentity(Cluster, IdentityKind.Storage, 7, Uuid, 0, 1);
+        Assert.Throws<DirectoryNotFoundException>(() => SegmentStore.Open(disk, new MemoryKvFactory(), options));
+        Assert.Throws<DirectoryNotFoundException>(() => SegmentStore.RebuildIndex(disk, new MemoryKvFactory(), options));
+        Assert.Throws<DirectoryNotFoundException>(() => IdentityFile.CountBoot(disk, "/disk", identity));
+        Assert.Empty(disk.List("/"));
+    }
+
     [Theory]
     [InlineData(KvFailure.NoSpace, true)]
     [InlineData(KvFailure.Io, false)]

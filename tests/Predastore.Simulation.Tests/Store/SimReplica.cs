@@ -40,6 +40,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
         Boots = (ulong)process.Life * BootsOfLife;
         BinaryPrimitives.WriteInt64BigEndian(Nonce, process.Life);
         SimHost host = process.Host;
+        host.ReplicaDisk.CreateDurableDirectory(SimHost.ReplicaPath);
         Machine = new MetadataMachine($"{SimHost.ReplicaPath}/state", host.ReplicaDisk, host.Databases);
         _journal = SyncIgnoringKv.IfPlanted(host.Databases.Open($"{SimHost.ReplicaPath}/{process.Node}/journal", new OrderedKvOptions(WriteAheadLog: true)));
         var start = new JournalFold();

@@ -75,8 +75,10 @@ public sealed partial class MemoryDisk : IDisk
         {
             path = Normal(path);
             Enter(DiskCallKind.CreateDirectory, path, changes: true);
-            foreach (var level in Levels(path).Where(l => !_names.ContainsKey(l)))
-                Link(level, Folder);
+            if (Levels(path).SkipLast(1).Any(level => !_names.ContainsKey(level)))
+                throw new DirectoryNotFoundException($"{path} cannot be created, because its parent directory is missing");
+            if (!_names.ContainsKey(path))
+                Link(path, Folder);
         }
     }
 

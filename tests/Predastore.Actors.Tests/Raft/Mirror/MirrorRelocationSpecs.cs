@@ -19,7 +19,7 @@ public sealed class MirrorRelocationSpecs : FolderSpecs
         string own = Path.Combine(Temp.Path, "db");
         foreach ((string folder, ulong self) in new[] { (own, Own), (MirrorSettings.CopyOn(Temp.Path), Mirror) })
         {
-            _disk.CreateDirectory(Path.Combine(folder, "journal"));
+            _disk.CreateDurableDirectory(Path.Combine(folder, "journal"));
             _disk.CreateDirectory(Path.Combine(folder, "set-aside-1"));
             var stamp = new MirrorStamp(7, 1, 1, [Own, Mirror], [1]) { Self = self };
             (self == current ? stamp with { Epoch = 2, Members = [self] } : stamp).Write(_disk, folder);
@@ -38,7 +38,7 @@ public sealed class MirrorRelocationSpecs : FolderSpecs
         string own = Path.Combine(Temp.Path, "db"), other = MirrorSettings.CopyOn(Temp.Path);
         foreach ((string folder, ulong replica) in new[] { (own, 7ul), (other, 8ul) })
         {
-            _disk.CreateDirectory(Path.Combine(folder, "journal"));
+            _disk.CreateDurableDirectory(Path.Combine(folder, "journal"));
             new MirrorStamp(replica, 1, 1, [Own], [1]) { Self = Own }.Write(_disk, folder);
         }
 

@@ -62,7 +62,7 @@ internal sealed class MirroredReplica : IDisposable
     public void Replace(int disk)
     {
         new FileDisk().DeleteDirectory(this[disk]);
-        IdentityFile.Write(new FileDisk(), this[disk], new DiskIdentity(Cluster, IdentityKind.Storage, 1, Guid.NewGuid(), 0, 1));
+        new FileDisk().Format(this[disk], new DiskIdentity(Cluster, IdentityKind.Storage, 1, Guid.NewGuid(), 0, 1));
     }
 
     public void Start()

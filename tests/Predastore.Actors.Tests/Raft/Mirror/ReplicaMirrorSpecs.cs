@@ -1,5 +1,6 @@
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Raft.Mirror;
@@ -44,6 +45,26 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         Assert.Equal(2, _replica.Copies);
         _replica.Keep();
         Assert.Equal(3, _replica.Copies);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Disk_that_vanishes_during_a_flush_should_not_be_recreated(int disk)
+    {
+        Begin(_replica);
+        _replica.Disk.Fault = call =>
+        {
+            if (call.Kind == DiskCallKind.CreateDirectory && call.Path.StartsWith(_replica[disk], StringComparison.Ordinal)
+                && Directory.Exists(_replica[disk]))
+                Away(disk);
+            return null;
+        };
+        if (disk == 0)
+            _replica.Cut();
+        else
+            _replica.Receive("state-1", _replica.Acked);
+        Assert.False(Directory.Exists(_replica[disk]));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Deployment.Keys;
 
@@ -288,8 +289,8 @@ public sealed class RedundantKeysSpecs : IDisposable
     private RedundantKeys Keys(params string[] named) => new(
         [.. _directories.Select(one => Path.Combine(one, "_predastore"))], named, StoreNote.For(_directories.Length, null));
 
-    private void Format(uint id, Guid cluster) => IdentityFile.Write(
-        new FileDisk(), _temp[$"d{id}/_predastore/disk"], new(cluster, IdentityKind.Storage, id, Guid.NewGuid(), 0, 1));
+    private void Format(uint id, Guid cluster) => new FileDisk().Format(
+        _temp[$"d{id}/_predastore/disk"], new(cluster, IdentityKind.Storage, id, Guid.NewGuid(), 0, 1));
 
     private void Edit(string file, byte[] content, int minutes)
     {

@@ -91,6 +91,7 @@ internal sealed class RecoveryNode(RecoverySimulation store, SimProcess process,
         // As in NodeJoin, a start is counted only once the metadata responds.
         await registrar.ReadClusterAsync(CancellationToken.None);
         bool empty = !disk.Exists(path);
+        disk.CreateDurableDirectory(path);
         await process.JoinAsync(id, registrar.JoinAsync(CountBoot(), path, empty, replaces: false, CancellationToken.None));
         if (process.Stores.Find(open => open.StorageId == id) is not { } opened)
             return;
