@@ -23,8 +23,9 @@ internal sealed class TraceWatches(TimeProvider time)
                 _watches.Remove(known);
             if (_watches.Count == WatchesMax)
                 return null;
-            _watches.Add(new Watch(question, time.GetTimestamp()));
-            _any = true;
+            if (!question.Ends)
+                _watches.Add(new Watch(question, time.GetTimestamp()));
+            _any = _watches.Count > 0;
             return known?.Seen ?? new WatchAnswer();
         }
     }

@@ -60,13 +60,16 @@ public sealed class TraceSpecs(SharedCluster shared)
             """);
 
         await ExpectAsync("--denied --bucket denials", "DeleteObjects .* 200 .*\n.*\n  denied: .*Keep", "ListObjects|elsewhere");
-        await ExpectAsync(
-            "--user root --prefix a", @"on disk \d.* \[[\d.]+:\S+\]\n(.*\n)*.*caller: arn.*:root, access key .*\n  denied: .*Keep",
-            "typo|Objects");
+        await ExpectAsync("--user root --prefix a", "caller: arn.*:root, access key .*\n  denied: .*Keep", "typo|Objects");
         await ExpectAsync("--key-id typo", "not authenticated, access key typo\n  denied: ", ":root");
         unknown = shared.Cluster.Client(2, credentials: new BasicAWSCredentials("a-swapped-secret", "key"));
         await ExpectAsync("--key-id HIDDEN", "not authenticated, access key HIDDEN\n  denied: ", "swapped");
+        await ExpectAsync("--operation putobject --bucket denials", @"on disk \d.* \[[\d.]+:\S+\]\n", "DeleteObject");
         await ExpectAsync("--operation deleteobjects", "DeleteObjects", " 403 ");
+
+        // More than may run at once: an ended trace does not count.
+        for (int trace = 0; trace < 9; trace++)
+            await admin.AdminAsync("trace", "--for", "1ms");
         Assert.Contains(
             "such as GetObject.",
             (await admin.TryAdminAsync("trace", "--operation", "GetObjekt", "--for", "1s")).Error);
@@ -88,7 +91,7 @@ public sealed class TraceSpecs(SharedCluster shared)
         async Task SendAsync()
         {
             await root.ListObjectsAsync("denials");
-            await root.PutObjectAsync(new() { BucketName = "denials", Key = "ab", ContentBody = new string('b', 20_000) });
+            await root.PutObjectAsync(new() { BucketName = "denials", Key = "b", ContentBody = new string('b', 20_000) });
             await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => root.DeleteObjectAsync("denials", "a"));
             await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => unknown.DeleteObjectAsync("elsewhere", "a"));
             await Assert.ThrowsAnyAsync<AmazonS3Exception>(

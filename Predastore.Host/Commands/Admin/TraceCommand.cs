@@ -14,7 +14,7 @@ namespace Predastore.Host.Commands.Admin;
 internal static class TraceCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(30), EndMax = TimeSpan.FromSeconds(1);
     private static readonly JsonFormatter Json = new(JsonFormatter.Settings.Default.WithFormatDefaultValues(true));
 
     public static Command Create(CommandContext context)
@@ -37,36 +37,55 @@ internal static class TraceCommand
             {
                 Id = Guid.NewGuid(), SlowerMs = result.GetValue(slower)?.TotalMilliseconds ?? 0,
             };
-            long started = context.Time.GetTimestamp();
-            for (string told = ""; ; await Task.Delay(Pause, context.Time, cancel))
-            {
-                var answer = new WatchAnswer();
-                string coverage;
-                try
-                {
-                    answer.MergeFrom(await session.AskAsync(TraceActions.Watch, filter, cancel));
-                    coverage = Coverage(answer);
-                }
-                catch (StartupException away) when (told.Length > 0)
-                {
-                    // People trace a cluster that is in trouble, so an outage must not end the command.
-                    coverage = $"The trace is interrupted: {away.Message}.";
-                }
-
-                if (filter.Match is not null && answer is { Filtered: false, Nodes.Count: > 0 })
-                    throw new StartupException("the node is too old for these filters; use --errors", ExitCode.Refused);
-                if (coverage != told)
-                    context.Error.WriteLine(told = coverage);
-                Show(context, answer, result.GetValue(json));
-                if (context.Time.GetElapsedTime(started) >= result.GetValue(length))
-                    return ExitCode.Ok;
-            }
+            Task following = FollowAsync(context, session, filter, result.GetValue(length), result.GetValue(json), cancel);
+            await following.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!following.IsFaulted)
+                await EndAsync(context, session, filter);
+            await following;
+            return ExitCode.Ok;
         }));
         return command;
     }
 
+    private static async Task FollowAsync(
+        CommandContext context, AdminSession session, TraceFilter filter, TimeSpan? length, bool json, CancellationToken cancel)
+    {
+        long started = context.Time.GetTimestamp();
+        for (string told = ""; ; await Task.Delay(Pause, context.Time, cancel))
+        {
+            var answer = new WatchAnswer();
+            string coverage;
+            try
+            {
+                answer.MergeFrom(await session.AskAsync(TraceActions.Watch, filter, cancel));
+                coverage = Coverage(answer);
+            }
+            catch (StartupException away) when (told.Length > 0)
+            {
+                // People trace a cluster that is in trouble, so an outage must not end the command.
+                coverage = $"The trace is interrupted: {away.Message}.";
+            }
+
+            if (filter.Match is not null && answer is { Filtered: false, Nodes.Count: > 0 })
+                throw new StartupException("the node is too old for these filters; use --errors", ExitCode.Refused);
+            if (coverage != told)
+                context.Error.WriteLine(told = coverage);
+            Show(context, answer, json);
+            if (context.Time.GetElapsedTime(started) >= length)
+                return;
+        }
+    }
+
+    // A node runs few traces at once. If this call fails, the trace expires.
+    private static async Task EndAsync(CommandContext context, AdminSession session, TraceFilter filter)
+    {
+        using var limit = new CancellationTokenSource(EndMax, context.Time);
+        await ((Task)session.AskAsync(TraceActions.Watch, filter with { Ends = true }, limit.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     private static string Coverage(WatchAnswer answer) => answer.Nodes.Count == 0
-        ? throw new StartupException("too many traces are running; stop one, and try again after 15 seconds", ExitCode.Refused)
+        ? throw new StartupException("too many traces are running; stop one, and try again", ExitCode.Refused)
         : $"Tracing node {Named(answer, answer.Nodes)}."
             + (answer.Silent.Count == 0 ? "" : $" Node {Named(answer, answer.Silent)} is not responding, or the cluster upgrade is not finished.");
 

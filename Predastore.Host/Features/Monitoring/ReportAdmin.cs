@@ -32,7 +32,10 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
 
     private async Task WatchAsync(TraceFilter filter, Stream output, CancellationToken cancel)
     {
-        var question = new WatchQuestion { Id = filter.Id.ToString(), SlowerMs = filter.SlowerMs, Errors = filter.Errors };
+        var question = new WatchQuestion
+        {
+            Id = filter.Id.ToString(), SlowerMs = filter.SlowerMs, Errors = filter.Errors, Ends = filter.Ends,
+        };
         if (filter.Match is { } match)
         {
             if (node.Store.FeatureLevel < Feature.TracedCallers)

@@ -38,7 +38,10 @@ public static class TraceActions
 /// <param name="SlowerMs">The minimum duration of a request.</param>
 /// <param name="Errors">True for failed requests only.</param>
 /// <param name="Match">Further conditions. They need feature level 4.</param>
-public sealed record TraceFilter(Guid Id, double SlowerMs, bool Errors, TraceMatch? Match = null);
+/// <param name="Ends">True for the last call. Without one, the trace ends 15 seconds after its latest call.</param>
+public sealed record TraceFilter(
+    Guid Id, double SlowerMs, bool Errors, TraceMatch? Match = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Ends = false);
 
 /// <summary>Conditions that a traced request must all meet.</summary>
 /// <param name="Denied">True for denied requests only.</param>

@@ -23,6 +23,18 @@ public sealed class TracerSpecs
     }
 
     [Fact]
+    public void Ended_trace_should_make_room_for_another_at_once()
+    {
+        WatchAnswer? Ask(int id, bool ends = false) => _tracer.Watches.Answer(new WatchQuestion { Id = $"{id}", Ends = ends });
+        Assert.Equal(8, Enumerable.Range(0, 9).Count(id => Ask(id) is not null));
+        Ask(0, ends: true);
+        Assert.NotNull(Ask(8));
+        foreach (int id in Enumerable.Range(1, 8))
+            Ask(id, ends: true);
+        Assert.Null(_tracer.Begin());
+    }
+
+    [Fact]
     public async Task Slow_request_should_have_one_span_for_each_phase_and_disk_although_no_disk_answers()
     {
         var told = new TaskCompletionSource<TracedRequest>();
