@@ -34,7 +34,10 @@ internal sealed class ReportAdmin(CurrentCluster current, ClusterNode node, Live
     {
         var question = new WatchQuestion
         {
-            Id = filter.Id.ToString(), SlowerMs = filter.SlowerMs, Errors = filter.Errors, Ends = filter.Ends,
+            Id = filter.Id.ToString(),
+            SlowerMs = filter.SlowerMs,
+            Errors = filter.Errors,
+            Ends = filter.Ends,
         };
         if (filter.Match is { } match)
         {
