@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
@@ -14,6 +15,7 @@ internal sealed class DiskOpener(
     ClusterNodeSettings settings, Func<uint, Func<bool>> allows)
 {
     private readonly DiskPlaces _places = new(disk, settings.NodeFolder, MountTable.Read);
+    private readonly ConcurrentDictionary<string, Guid> _accepted = [];
 
     /// <summary>The entries of this node, by storage id. More may come while it runs.</summary>
     public LiveMap<DiskPath> Paths { get; } = new(settings.StorageFolders.ToDictionary(
@@ -70,8 +72,9 @@ internal sealed class DiskOpener(
         bool HasSegments() => disk.Exists(Path.Combine(path.Folder, SegmentStore.SegmentsFolder));
     }
 
-    /// <summary>Why the folder of a disk that was open does not hold that disk any more, or null.</summary>
-    public string? WhyGone(OpenDisk closed) => IdentityFile.WhyGone(disk, closed.Folder, found => found.DiskUuid == closed.Uuid);
+    /// <summary>Why a folder no longer holds the disk that the cluster has accepted there since the start, or null.</summary>
+    public Task<string?> WhyGoneAsync(string folder) => DiskQueue.Of(folder).Call(() =>
+        _accepted.TryGetValue(folder, out Guid uuid) ? IdentityFile.WhyGone(disk, folder, found => found.DiskUuid == uuid) : null);
 
     /// <summary>Registers a disk with the cluster, and opens it.</summary>
     /// <exception cref="NodeRefusedException">The folder is empty, and the cluster does not take it for a new disk.</exception>
@@ -93,6 +96,7 @@ internal sealed class DiskOpener(
             throw new IOException(refused.Message, refused);
         }
 
+        _accepted[folder] = identity.DiskUuid;
         if (path.Id != storageId)
             Log.FoundElsewhere(log, storageId, folder, Paths[storageId].Folder);
         try

@@ -105,7 +105,7 @@ internal sealed partial class NodeDisks
         service.Expect(tries.StorageId);
         if (opener.IsNew(tries.StorageId))
             tries.Renew();
-        RunAside(() => BringBackAsync(tries, renews => JoinAsync(tries, renews, vanished: null), first));
+        RunAside(() => BringBackAsync(tries, renews => JoinAsync(tries, renews, gone: null), first));
         return first.Task;
     }
 
@@ -122,7 +122,7 @@ internal sealed partial class NodeDisks
 
         DiskTries tries = TriesOf(storageId);
         if (trouble.Vanished)
-            Fail(tries, Vanished(trouble.Why));
+            Fail(tries, Vanished(trouble.Why, storageId));
         service.Withdraw(storageId);
         try
         {
@@ -140,12 +140,10 @@ internal sealed partial class NodeDisks
         scrubs.Forget(storageId);
         await BringBackAsync(tries, async renews =>
         {
-            string? gone = trouble.Vanished
-                ? trouble.Why
-                : await disk.Queue.Call(() => opener.WhyGone(disk)).ConfigureAwait(false);
+            string? gone = trouble.Vanished ? trouble.Why : await opener.WhyGoneAsync(disk.Folder).ConfigureAwait(false);
             return gone is null
                 ? await disk.Queue.Call(() => opener.OpenAnew(disk, trouble)).ConfigureAwait(false)
-                : await JoinAsync(tries, renews, Vanished(gone)).ConfigureAwait(false);
+                : await JoinAsync(tries, renews, gone).ConfigureAwait(false);
         }).ConfigureAwait(false);
 
         async Task CloseOwnAsync()
@@ -153,13 +151,9 @@ internal sealed partial class NodeDisks
             await disk.StopAsync(stopping).ConfigureAwait(false);
             await disk.Queue.Call(disk.Store.Dispose).ConfigureAwait(false);
         }
-
-        string Vanished(string why) => $"{why}, so the disk disappeared while the node was running: mount it again. "
-            + "If it is lost, mount an empty one in its place, "
-            + $"or run 's3d admin disk renew --id {storageId}' to use the directory as it is";
     }
 
-    private async Task<OpenDisk> JoinAsync(DiskTries tries, bool renews, string? vanished)
+    private async Task<OpenDisk> JoinAsync(DiskTries tries, bool renews, string? gone)
     {
         opener.Drives.Recall(tries.StorageId);
         if (opener.WhyFenced(tries.StorageId) is { } fence)
@@ -169,6 +163,9 @@ internal sealed partial class NodeDisks
         DiskPath path = await finder.ClaimAsync(tries.StorageId, stopping).ConfigureAwait(false);
         try
         {
+            // A disk may also vanish before its store has opened.
+            gone ??= await opener.WhyGoneAsync(path.Folder).ConfigureAwait(false);
+            string? vanished = gone is null ? null : Vanished(gone, tries.StorageId);
             if (!renews
                 && await opener.WhyAbsentAsync(tries, path, vanished, registrar, stopping).ConfigureAwait(false) is { } why)
                 throw new DiskAbsentException(why);
@@ -180,6 +177,11 @@ internal sealed partial class NodeDisks
             throw;
         }
     }
+
+    private static string Vanished(string why, uint storageId)
+        => $"{why}, so the disk disappeared while the node was running: mount it again. "
+            + "If it is lost, mount an empty one in its place, "
+            + $"or run 's3d admin disk renew --id {storageId}' to use the directory as it is";
 
     // Tries to open a disk until that succeeds, and then starts its actors.
     private async Task BringBackAsync(

@@ -76,6 +76,26 @@ public sealed class NodeDisksSpecs : IAsyncLifetime, IDisposable
         Assert.NotEqual(IdentityFile.TryRead(_disk, Folder(999))!.DiskUuid, IdentityFile.TryRead(_disk, Folder(101))!.DiskUuid);
     }
 
+    [Fact]
+    public async Task Disk_that_vanishes_while_it_is_opened_should_not_be_replaced_by_a_new_directory()
+    {
+        await RestartAsync(() => _disk.Fault = call =>
+        {
+            if (call.Path == Path.Combine(Folder(101), "segments") && !Path.Exists(Folder(999)))
+                Directory.Move(Folder(101), Folder(999));
+            return null;
+        });
+        await _cluster.Eventually(
+            () => Path.Exists(Folder(999)) && (Path.Exists(Folder(101))
+                || Node.Disks.Report().Any(disk => disk.Failure.Contains("while the node was running"))),
+            () => string.Join('\n', Node.Disks.Report()));
+        Assert.False(Path.Exists(Folder(101)));
+
+        _disk.Fault = null;
+        Directory.Move(Folder(999), Folder(101));
+        await OpenAsync(Ids);
+    }
+
     private string Folder(uint id) => Path.Combine(_temp.Path, $"disk-{id}");
 
     private void Swap(uint one, uint other)
