@@ -57,6 +57,35 @@ public static class LiveExtents
     /// <summary>All extents with a whole header, in the order of files and offsets.</summary>
     public static IReadOnlyList<LiveExtent> Of(string storageFolder)
     {
+        for (int triesLeft = 100; ; triesLeft--)
+        {
+            try
+            {
+                return Scan(storageFolder);
+            }
+            catch (IOException error) when (error is FileNotFoundException or EndOfStreamException && triesLeft > 0)
+            {
+                // The node has deleted or trimmed a segment. Its shards may now be in one that was not listed.
+            }
+        }
+    }
+
+    /// <summary>Writes into a segment, unless a compaction has deleted it.</summary>
+    public static void Overwrite(string segment, long position, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            using var file = File.OpenHandle(segment, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            RandomAccess.Write(file, bytes, position);
+        }
+        catch (FileNotFoundException)
+        {
+            // Nothing is left to damage.
+        }
+    }
+
+    private static List<LiveExtent> Scan(string storageFolder)
+    {
         var found = new List<LiveExtent>();
         byte[] header = new byte[ExtentHeader.Bytes];
         foreach (string path in Directory.GetFiles(Path.Combine(storageFolder, SegmentStore.SegmentsFolder)).Order(StringComparer.Ordinal))

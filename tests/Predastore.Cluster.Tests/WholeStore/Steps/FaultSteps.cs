@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Hardware;
+using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Links;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Model;
@@ -149,11 +150,10 @@ internal static class FaultSteps
         (Member host, int drive) = await VictimAsync(run, Fault.DriveSeconds);
         run.Log($"bytes change in the segments of drive {drive} of host {host.Number}");
         run.Machines.Hosts.Logs.ExpectDiskErrors();
-        foreach (FileInfo segment in run.Machines.Drives.Segments(drive).Where(file => file.Length > 8 * Dice.KiB))
+        foreach (FileInfo segment in run.Machines.Drives.Segments(drive).Where(file => file.Exists && file.Length > 8 * Dice.KiB))
         {
-            using var file = File.OpenHandle(segment.FullName, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             for (int places = run.Random.Of(1, 5, 20); places > 0; places--)
-                RandomAccess.Write(file, "rot"u8, run.Random.NextInt64(segment.Length / 2));
+                LiveExtents.Overwrite(segment.FullName, run.Random.NextInt64(segment.Length / 2), "rot"u8);
         }
 
         run.Site.Trouble.NeedsScrub = true;

@@ -99,22 +99,30 @@ internal static class LossSteps
         await Finding.UnlessWithinAsync(Health.HealSeconds, "an upload lacks shards", () =>
         {
             shards = [.. Extents(run).Where(one => !before.Contains(HashOf(one))
-                && Math.Abs((one.Header.Length * one.Header.Shard.K) - body.Length) < body.Length / 20)];
+                && Math.Abs((one.Header.Length * one.Header.Shard.K) - body.Length) < body.Length / 20).DistinctBy(IndexOf)];
             bool isWhole = shards is [{ Header.Shard: var first }, ..] && shards.Length == first.K + first.M;
             return Task.FromResult(isWhole ? null : $"the drives have {shards.Length} shards of {key}");
         });
         return new Written(key, put["x-amz-version-id"]!, body, HashOf(shards[0]));
     }
 
-    // A compaction may have moved the shards since they were written, and their old copies may still be there.
+    // A compaction may move the shards at any time, and their old copies may still be there.
     private static void Corrupt(Run run, Written written, int beyondParity)
     {
-        IGrouping<uint, LiveExtent>[] shards =
-            [.. Extents(run).Where(one => HashOf(one) == written.Hash).GroupBy(one => one.Header.Shard.Key.ShardIndex)];
+        LiveExtent[] shards = [.. Copies().DistinctBy(IndexOf)];
         run.Random.Shuffle(shards);
-        foreach (LiveExtent extent in shards.Take(shards[0].First().Header.Shard.M + beyondParity).SelectMany(copies => copies))
-            extent.Flip(extent.FragmentAt(1) + 100);
+        HashSet<uint> chosen = [.. shards.Take(shards[0].Header.Shard.M + beyondParity).Select(IndexOf)];
+        HashSet<(string File, long Offset)> done = [];
+        while (Copies().Where(one => chosen.Contains(IndexOf(one)) && done.Add((one.File, one.Offset))).ToList() is [_, ..] next)
+        {
+            foreach (LiveExtent extent in next)
+                LiveExtents.Overwrite(extent.File, extent.FragmentAt(1) + 100, "rotten bytes"u8);
+        }
+
+        IEnumerable<LiveExtent> Copies() => Extents(run).Where(one => HashOf(one) == written.Hash);
     }
+
+    private static uint IndexOf(LiveExtent extent) => extent.Header.Shard.Key.ShardIndex;
 
     private static string HashOf(LiveExtent extent) => $"{extent.Header.Shard.Key.ObjectHash}";
 
