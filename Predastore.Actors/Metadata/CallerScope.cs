@@ -75,8 +75,9 @@ public sealed class CallerScope : IDisposable
             if (result.Code == ResultCode.ResultOk)
             {
                 // Nobody else has changed an identity up to this entry, and a request may finish what it does to its own caller.
+                // The entry of a resent command proves nothing, because it gets the first result without a check.
                 _hasCommitted = true;
-                Advance(result.Index);
+                Advance(result.FirstIndex != 0 ? result.FirstIndex : result.Index);
             }
 
             return result;

@@ -105,7 +105,12 @@ internal sealed partial class CommandApplier
     private CommandResult Run()
     {
         if (_command.WriteId == 0) return Dispatch();
-        if (_rows.Result(_command.WriteId) is { } kept) return kept;
+        if (_rows.Result(_command.WriteId) is { } kept)
+        {
+            if (_command.AuthorizedAt != 0) kept.FirstIndex = kept.Index;
+            return kept;
+        }
+
         if (Sessions.Refusal(_command.WriteId) is { } refusal) return refusal;
         CommandResult result = Dispatch();
         result.Index = _index;

@@ -62,6 +62,24 @@ public sealed class CallerScopeSpecs : BenchSpecs
         Assert.Equal(ResultCode.ResultOk, await ProposeAsync(scope, command));
     }
 
+    [Theory]
+    [InlineData(true, ResultCode.ResultIdentitiesChanged)]
+    [InlineData(false, ResultCode.ResultOk)]
+    public async Task Resent_command_should_authorize_the_next_only_as_of_its_first_entry(bool isRevoked, ResultCode next)
+    {
+        using CallerScope scope = CallerScope.Begin(Now, () => Task.FromResult<ulong?>(null));
+        Command change = IdentityChange();
+        change.WriteId = _bench.NextWriteId();
+        CommandResult resent = await scope.ProposeAsync(change, attempt =>
+        {
+            _bench.Execute(attempt);
+            _bench.Execute(isRevoked ? IdentityChange() : Cursor());
+            return Task.FromResult(_bench.Execute(attempt));
+        });
+
+        Assert.Equal((ResultCode.ResultOk, next), (resent.Code, await ProposeAsync(scope, Cursor())));
+    }
+
     private Command IdentityChange() => new() { ChangeIdentities = new() { Account = $"{++_changes}" } };
 
     private Command Cursor() => new() { WriteId = _bench.NextWriteId(), SetJobCursor = new() { Name = "job", Cursor = "set" } };
