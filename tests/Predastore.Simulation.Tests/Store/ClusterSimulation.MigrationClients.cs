@@ -30,8 +30,8 @@ internal sealed partial class ClusterSimulation
             < 50 when _old.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..]
                 => PutMovedAsync(gate, store, bucket, key, new Preconditions { IfMatch = { current.Listed.Etag } }),
             < 62 => RecordAsync(
-                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false, _
-                    => DeleteMovedAsync(store, bucket, key, "")),
+                gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false,
+                cancel => DeleteMovedAsync(store, bucket, key, "", cancel)),
             < 72 => ListMovedAsync(gate, store, bucket),
             < 86 when some is not null && some != versions[0] => DeleteByIdAsync(gate, store, some),
             _ when some is { Listed.DeleteMarker: false } => GetByIdAsync(gate, store, some),
@@ -83,24 +83,19 @@ internal sealed partial class ClusterSimulation
             cancel => store.PutAsync(staged, put, cancel));
     }
 
-    private static Task<CommandResult> DeleteMovedAsync(IObjectStore store, string bucket, string key, string id)
-        => store.ExecuteAsync(
-        new Command
-        {
-            DeleteVersions = new DeleteVersions
-            {
-                Bucket = bucket,
-                Items = { new DeleteItem { Key = key, VersionId = id } }
-            }
-        },
-        CancellationToken.None);
+    private static Task<CommandResult> DeleteMovedAsync(
+        IObjectStore store, string bucket, string key, string id, CancellationToken cancel)
+    {
+        var delete = new DeleteVersions { Bucket = bucket, Items = { new DeleteItem { Key = key, VersionId = id } } };
+        return store.ExecuteAsync(new Command { DeleteVersions = delete }, cancel);
+    }
 
     private async Task DeleteByIdAsync(SimProcess gate, IObjectStore store, SourceEntry entry)
     {
         bool isHeld = entry.Headers.LegalHold;
         if (!isHeld)
             _deletedIds.TryAdd(entry.Listed.Id, false);
-        CommandResult result = await DeleteMovedAsync(store, Locked, entry.Listed.Key, entry.Listed.Id);
+        CommandResult result = await DeleteMovedAsync(store, Locked, entry.Listed.Key, entry.Listed.Id, CancellationToken.None);
         if (!gate.Acts || result.Code != ResultCode.ResultOk)
             return;
         ResultCode code = result.Deletes[0].Code;
