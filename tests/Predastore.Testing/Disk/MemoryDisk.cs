@@ -75,7 +75,7 @@ public sealed partial class MemoryDisk : IDisk
         {
             path = Normal(path);
             Enter(DiskCallKind.CreateDirectory, path, changes: true);
-            if (Levels(path).SkipLast(1).Any(level => !_names.ContainsKey(level)))
+            if (!_names.ContainsKey(Parent(path)))
                 throw new DirectoryNotFoundException($"{path} cannot be created, because its parent directory is missing");
             if (!_names.ContainsKey(path))
                 Link(path, Folder);
@@ -269,13 +269,6 @@ public sealed partial class MemoryDisk : IDisk
     }
 
     private static string Parent(string path) => path.LastIndexOf('/') is var slash && slash > 0 ? path[..slash] : "/";
-
-    private static IEnumerable<string> Levels(string path)
-    {
-        for (var slash = path.IndexOf('/', 1); slash > 0; slash = path.IndexOf('/', slash + 1))
-            yield return path[..slash];
-        yield return path;
-    }
 
     /// <summary>A name that comes (with its node), moves (from another one) or goes.</summary>
     private sealed record NameOperation(string Path, object? Node, string? From)
