@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using Predastore.Actors.Hosting;
+using Predastore.Shards;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Actors.Remoting;
@@ -213,6 +214,7 @@ internal sealed class ControlAssociation : AssociationHandle
     private bool SendSome()
     {
         int used = Fill(_outgoing);
+        WorkCounter.PeerBytes.Add(used);
         if (used > 0)
             _connection.Stream.Write(_outgoing, 0, used);
         Interlocked.Add(ref _queued, -used);

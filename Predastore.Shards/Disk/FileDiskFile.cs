@@ -111,6 +111,7 @@ internal sealed partial class FileDiskFile : IDiskFile
         try
         {
             NativeDisk.SyncData(_handle, _path);
+            WorkCounter.Syncs.Add();
         }
         catch (IOException e)
         {

@@ -89,6 +89,8 @@ public sealed class RocksKv : IOrderedKv
             if (loan is not null && Space!.IsFlushNear)
                 Flush();
             _db.Write(batch, _writeAheadLog, sync);
+            if (sync)
+                WorkCounter.Syncs.Add();
             _upkeep.Request(isUrgent: Claim?.Update() == true);
         }
         catch (RocksDbException e)

@@ -70,6 +70,7 @@ internal abstract class TransportStream : ITransportStream
         Volatile.Write(ref _writeSince, _watch.Time.GetTimestamp());
         try
         {
+            WorkCounter.PeerBytes.Add(bytes.Length);
             await WriteCoreAsync(bytes, last, cancel).ConfigureAwait(false);
             Volatile.Write(ref _progressAt, _watch.Time.GetTimestamp());
             WritesCompleted = last;

@@ -67,6 +67,7 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
         if (!group.Status.Readable) throw new StoreException(StoreFailure.Unavailable, "the metadata replica of this node is still catching up");
         try
         {
+            WorkCounter.MetadataQueries.Add();
             QueryResult result = machine.Answer(query, index);
             // Each byte of new metadata also raises the floor by one.
             if (result.Rewind?.Findings is { } findings && space?.Budget is { Space.TotalBytes: > 0 } budget)

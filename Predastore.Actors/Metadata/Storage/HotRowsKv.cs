@@ -1,12 +1,13 @@
+using Predastore.Shards;
 using Predastore.Shards.Caching;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Keeps in memory the few rows that nearly every command and query reads: position, cluster, counters, buckets, usage, sessions and fences. A view
-/// sees exactly what a view of the database sees. It takes a kept row only if that row was already current when the view was made. One thread writes at
-/// a time, and any thread reads. Readers must not change the bytes that they get.
+/// Keeps in memory the few rows that nearly every command and query reads: position, cluster, counters, buckets, usage, sessions
+/// and fences. A view sees exactly what a view of the database sees, because it takes a kept row only if no write of that row has
+/// begun since the view was made. One thread writes at a time, and any thread reads. Readers must not change the bytes.
 /// </summary>
 internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.FullBytes) : IOrderedKv
 {
@@ -24,11 +25,13 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
 
     public void Write(KvBatch batch, bool sync)
     {
-        Interlocked.Increment(ref _version);
+        lock (_lock)
+            KeepAll(batch, since: Interlocked.Increment(ref _version) + 1);
         bool written = false;
         try
         {
             database.Write(batch, sync);
+            WorkCounter.MetadataWrites.Add(batch.Count);
             written = true;
         }
         finally
@@ -36,9 +39,7 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
             lock (_lock)
             {
                 // After a failure nobody knows what the database holds.
-                if (written)
-                    KeepAll(batch);
-                else
+                if (!written)
                     _rows.Clear();
                 Interlocked.Increment(ref _version);
             }
@@ -49,11 +50,9 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
 
     public IKvView View()
     {
+        // Read the version first. The view may then be newer, but never older.
         long version = Interlocked.Read(ref _version);
-        IKvView view = database.View();
-
-        // A view that was made during a write may stand before or after it, so it reads the database only.
-        return version % 2 == 0 && version == Interlocked.Read(ref _version) ? new HotView(this, view, version) : view;
+        return new HotView(this, database.View(), version);
     }
 
     public void Dispose() => database.Dispose();
@@ -69,9 +68,13 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
 
     private byte[]? Read(IKvView view, long version, ReadOnlySpan<byte> key)
     {
-        if (_rows.TryGetBy(key, out Row? row) && row.Since <= version)
+        bool isHot = IsHot(key);
+        if (isHot && _rows.TryGetBy(key, out Row? row) && row.Since <= version)
             return row.Value;
+        WorkCounter.MetadataReads.Add();
         byte[]? value = view.Get(key);
+        if (!isHot || version % 2 != 0)
+            return value;
         lock (_lock)
         {
             if (version == Interlocked.Read(ref _version))
@@ -81,12 +84,12 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
         return value;
     }
 
-    private void KeepAll(KvBatch batch)
+    private void KeepAll(KvBatch batch, long since)
     {
         foreach ((byte[] key, byte[]? value) in batch.Operations)
         {
             if (IsHot(key))
-                Keep(key, new Row(value, _version + 1));
+                Keep(key, new Row(value, since));
         }
     }
 
@@ -97,12 +100,18 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
 
     private sealed class HotView(HotRowsKv rows, IKvView view, long version) : IKvView
     {
-        public byte[]? Get(ReadOnlySpan<byte> key) => IsHot(key) ? rows.Read(view, version, key) : view.Get(key);
+        public byte[]? Get(ReadOnlySpan<byte> key) => rows.Read(view, version, key);
 
-        public IKvCursor Cursor() => view.Cursor();
+        public IKvCursor Cursor() => Counted(view.Cursor());
 
-        public IKvCursor CursorBefore(byte[] end) => view.CursorBefore(end);
+        public IKvCursor CursorBefore(byte[] end) => Counted(view.CursorBefore(end));
 
         public void Dispose() => view.Dispose();
+
+        private static IKvCursor Counted(IKvCursor cursor)
+        {
+            WorkCounter.MetadataReads.Add();
+            return cursor;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Raft.Journal;
@@ -20,7 +21,8 @@ internal sealed class JournalWriter
             if (record.SequenceNr != head.Highest + 1)
                 throw new JournalDamagedException($"event {record.SequenceNr} of {persistenceId} after {head.Highest}");
             byte[] value = JournalRows.EventValue(head.HighestChain, record.SerializerId, record.Manifest, record.Payload);
-            batch.Put(JournalRows.EventKey(persistenceId, record.SequenceNr), value);
+            batch.Take(JournalRows.EventKey(persistenceId, record.SequenceNr), value);
+            WorkCounter.LogBytes.Add(value.Length);
             head = head with { Highest = record.SequenceNr, HighestChain = value[..JournalRows.ChainBytes] };
         }
 
