@@ -80,6 +80,9 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>Open connections of clients.</summary>
     public int Connections => (int)Math.Min(SpareBytes / (48 << 10), 20_000);
 
+    /// <summary>The threads that read ahead for the metadata applier. They wait for the disk, so even few cores need some.</summary>
+    public int PrefetchThreads => Math.Clamp(Cores, 4, 32);
+
     /// <summary>The table files that all databases keep open. Segments and sockets need the rest.</summary>
     public int DatabaseFiles => (OpenFiles ?? FilesUnknown) / 4;
 

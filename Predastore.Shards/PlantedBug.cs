@@ -226,6 +226,9 @@ internal enum PlantedBug
 
     /// <summary>Every session counts its writes from 1, so a repeated session id repeats the names of shards.</summary>
     WriteIdsReused,
+
+    /// <summary>A command does not see the writes of earlier batches until they are in the database.</summary>
+    UnwrittenRowsDropped,
 }
 
 /// <summary>

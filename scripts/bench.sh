@@ -19,6 +19,7 @@
 #   scripts/bench.sh disk                      raw writes with fsync
 #   scripts/bench.sh scale [--share P] [N...]  the limits of scale of docs/reference/performance.md, or some of them, at a part of their size; fails if one is missed
 #   scripts/bench.sh real OBJECTS [TEST]       Hundred: three nodes with so many objects against a hundredth; Backup: restore one; Sixteen: 16 nodes
+#   scripts/bench.sh apply                     the stages of the metadata applier beside the one thread of 0.5.0; fails if a goal is missed
 #   scripts/bench.sh policies                  decisions of the policy engine; fails if one costs over 10 us
 # BENCH_DIR (default $PREDA_DIR/bench) is a folder on the disk to measure. BENCH_CELLS is a regular expression that chooses cells.
 # BENCH_SECONDS and BENCH_ROUNDS are the time and the number of rounds of each cell.
@@ -245,6 +246,11 @@ case $1 in
     # shellcheck source=scripts/compression.sh
     source "$ROOT/scripts/compression.sh"
     compare_cpu "${2:-3node}"
+    exit
+    ;;
+  apply)
+    use_old_state "$LAST_RELEASE" quick
+    dotnet "$BENCHMARKS" apply "${OLD_PROGRAM%/*}" "$WORK"
     exit
     ;;
   policies)

@@ -19,6 +19,8 @@ namespace Predastore.Actors.Metadata;
 /// <param name="OnHosts">Good shards on each host that has one, the most first.</param>
 public sealed record DataShape(Geometry Code, bool IsCopies, IReadOnlyList<int> OnHosts)
 {
+    private const int HeadBytes = 3;
+
     /// <summary>Shards that are known to be missing or damaged.</summary>
     public int Lacks => Code.Total - OnHosts.Sum();
 
@@ -34,11 +36,31 @@ public sealed record DataShape(Geometry Code, bool IsCopies, IReadOnlyList<int> 
 
     /// <summary>The shape of a row whose good shards are on these hosts, one entry for each shard.</summary>
     public static DataShape Of(Geometry code, bool isCopies, IEnumerable<long> hosts)
-        => new(code, isCopies, [.. hosts.CountBy(host => host).Select(host => host.Value).OrderDescending()]);
+        => Parse(BytesOf(code, isCopies, hosts.ToArray()));
+
+    /// <summary>The bytes of that shape. It sorts the hosts.</summary>
+    public static ByteString BytesOf(Geometry code, bool isCopies, Span<long> hosts)
+    {
+        Span<byte> bytes = stackalloc byte[HeadBytes + hosts.Length];
+        (bytes[0], bytes[1], bytes[2]) = ((byte)code.K, (byte)code.M, isCopies ? (byte)1 : (byte)0);
+        hosts.Sort();
+        int length = HeadBytes;
+        for (int at = 0; at < hosts.Length; at++)
+        {
+            if (at > 0 && hosts[at] == hosts[at - 1])
+                bytes[length - 1]++;
+            else
+                bytes[length++] = 1;
+        }
+
+        bytes[HeadBytes..length].Sort();
+        bytes[HeadBytes..length].Reverse();
+        return ByteString.CopyFrom(bytes[..length]);
+    }
 
     /// <summary>Reads the bytes of a shape.</summary>
     public static DataShape Parse(ByteString shape)
-        => new(new Geometry(shape[0], shape[1]), shape[2] == 1, [.. shape.Skip(3).Select(shards => (int)shards)]);
+        => new(new Geometry(shape[0], shape[1]), shape[2] == 1, [.. shape.Skip(HeadBytes).Select(shards => (int)shards)]);
 
     /// <summary>True if a row has the code that a new write would get.</summary>
     public static bool Follows(DataRow row, Geometry code)

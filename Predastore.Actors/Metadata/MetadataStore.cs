@@ -11,15 +11,16 @@ namespace Predastore.Actors.Metadata;
 /// The deterministic metadata state machine over one ordered database. The same entries make the same rows, whatever the batches and
 /// however often they are replayed. The database needs no write-ahead log: every batch carries the applied position, so after a
 /// crash it stands at an earlier one and the entries after it are applied again. <see cref="Apply"/> has one caller at a time;
-/// queries run from any thread.
+/// queries run from any thread. Under load, batches pass its stages one by one instead, each stage on another thread.
 /// </summary>
 public sealed class MetadataStore : IDisposable
 {
     private readonly HotRowsKv _database;
     private readonly IOrderedKv _inner;
     private readonly uint _levelMax;
-    private readonly RingHosts _hosts = new();
-    private readonly ParsedRows _parsed = new();
+    private readonly BatchPrefetcher _prefetcher;
+    private BatchExecutor? _executor;
+    private ulong _appliedIndex, _prefetchedTo;
 
     /// <summary>Takes over an open database, also if it throws, and writes the schema version into an empty one.</summary>
     /// <param name="database">The database.</param>
@@ -28,10 +29,10 @@ public sealed class MetadataStore : IDisposable
     public MetadataStore(IOrderedKv database, uint levelMax = FeatureLevels.Max)
     {
         _database = new HotRowsKv(database, MachineLimits.Current.Scaled(HotRowsKv.FullBytes));
-        (_inner, _levelMax) = (database, levelMax);
+        (_inner, _levelMax, _prefetcher) = (database, levelMax, new BatchPrefetcher(levelMax));
         try
         {
-            (AppliedIndex, AppliedTerm) = Begin(database, levelMax);
+            (_appliedIndex, AppliedTerm) = Open(database, levelMax);
 
             // Begin at the log index, so that the news differ from those of the rows that a snapshot replaces.
             using IKvView view = database.View();
@@ -45,10 +46,10 @@ public sealed class MetadataStore : IDisposable
         }
     }
 
-    /// <summary>Called after a batch that changed an outbox, on the thread that applies.</summary>
+    /// <summary>Called after a batch that changed an outbox, on the thread that writes.</summary>
     public Action? OutboxChanged { get; init; }
 
-    /// <summary>Called on the thread that applies, while the rows stand at an entry that begins a comparison.</summary>
+    /// <summary>Called on the thread that writes, while the rows stand at an entry that begins a comparison.</summary>
     public Action<MetadataStore>? ComparisonBegan { get; init; }
 
     /// <summary>Hear of the changes of objects as they are applied; null for nobody.</summary>
@@ -64,7 +65,7 @@ public sealed class MetadataStore : IDisposable
     public int Scale => _inner.Scale;
 
     /// <summary>Log index that the rows stand at.</summary>
-    public ulong AppliedIndex { get; private set; }
+    public ulong AppliedIndex => Volatile.Read(ref _appliedIndex);
 
     /// <summary>Term of the entry at <see cref="AppliedIndex"/>.</summary>
     public ulong AppliedTerm { get; private set; }
@@ -74,43 +75,68 @@ public sealed class MetadataStore : IDisposable
     /// and get an empty result. An entry that begins a comparison of the replicas ends a batch, and the rest is another.
     /// </summary>
     /// <exception cref="UnknownCommandException">The replica must halt. Nothing of the batch was written.</exception>
-    public CommandResult[] Apply(IReadOnlyList<MetadataEntry> entries)
+    public CommandResult[] Apply(IReadOnlyList<MetadataEntry> entries) => Apply(Begin(entries, slices: 0));
+
+    /// <summary>Runs the remaining stages at once. All earlier batches must have been written.</summary>
+    internal CommandResult[] Apply(MetadataBatch batch)
     {
-        var results = new CommandResult[entries.Count];
-        for (int next = 0; next < entries.Count;)
-            next = ApplyBatch(entries, next, results);
-        return results;
+        try
+        {
+            Execute(batch);
+            Write(batch);
+            return batch.Results;
+        }
+        catch
+        {
+            _executor = null;
+            throw;
+        }
     }
 
-    // Returns the position of the first entry that is left.
-    private int ApplyBatch(IReadOnlyList<MetadataEntry> entries, int first, CommandResult[] results)
+    /// <summary>The first stage. It reads nothing.</summary>
+    internal MetadataBatch Begin(IReadOnlyList<MetadataEntry> entries, int slices)
     {
+        if (slices > 0)
+            Volatile.Write(ref _prefetchedTo, entries[^1].Index);
+        return new MetadataBatch(entries, slices, AppliedIndex);
+    }
+
+    /// <inheritdoc cref="BatchPrefetcher.Prefetch"/>
+    internal void Prefetch(MetadataBatch batch, int slice)
+    {
+        if (batch.IsExecuted) return;
         using IKvView view = _database.View();
-        var rows = new MetadataWriter(view) { Listeners = Listeners, Hosts = _hosts, Parsed = _parsed };
-        ulong index = AppliedIndex;
-        ulong term = AppliedTerm;
-        int i = first;
-        for (; i < entries.Count && !rows.BeganComparison; i++)
+        _prefetcher.Prefetch(batch, slice, view);
+    }
+
+    /// <summary>Decides the commands. Batches must come in log order, and none after a failure.</summary>
+    /// <exception cref="UnknownCommandException">The replica must halt.</exception>
+    internal void Execute(MetadataBatch batch)
+    {
+        _executor ??= new BatchExecutor(AppliedIndex, _levelMax, Listeners);
+
+        // A prefetch is of use only while all writes since its view are in memory.
+        bool isPrefetchAhead = Volatile.Read(ref _prefetchedTo) > _executor.Index;
+        ulong written = batch.Slices > 0 || !isPrefetchAhead ? batch.Seen : 0;
+        using IKvView view = _database.View();
+        _executor.Execute(batch, view, written);
+        batch.IsExecuted = true;
+    }
+
+    /// <summary>Writes the rows, which makes them visible to queries. Batches must come in log order.</summary>
+    internal void Write(MetadataBatch batch)
+    {
+        foreach (MetadataBatch.Part part in batch.Parts)
         {
-            MetadataEntry entry = entries[i];
-            if (entry.Index <= index)
-            {
-                results[i] = new CommandResult { Index = entry.Index };
-                continue;
-            }
-
-            results[i] = CommandApplier.Apply(rows, entry.Data.Span, entry.Index, _levelMax);
-            index = entry.Index;
-            term = entry.Term;
+            if (part.After != AppliedIndex)
+                throw new InvalidOperationException($"The rows stand at entry {AppliedIndex}, and the batch follows {part.After}.");
+            _database.Write(part.Sorted, sync: false);
+            AppliedTerm = part.Term;
+            Volatile.Write(ref _appliedIndex, part.Writes.Index);
+            News = News.After(part.Rows.Changes, part.Rows.Bookkeeping, part.Rows.Counters(), part.Rows.RingEpoch);
+            if (part.Rows.ChangedOutbox) OutboxChanged?.Invoke();
+            if (part.Rows.BeganComparison) ComparisonBegan?.Invoke(this);
         }
-
-        if (index == AppliedIndex) return i;
-        _database.Write(rows.ToBatch(Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index, term), sync: false);
-        (AppliedIndex, AppliedTerm) = (index, term);
-        News = News.After(rows.Changes, rows.Bookkeeping, rows.Counters(), rows.RingEpoch);
-        if (rows.ChangedOutbox) OutboxChanged?.Invoke();
-        if (rows.BeganComparison) ComparisonBegan?.Invoke(this);
-        return i;
     }
 
     /// <summary>Answers a query from the rows as they stand. Never throws for what a query says: that is a code in the result.</summary>
@@ -137,7 +163,7 @@ public sealed class MetadataStore : IDisposable
     public void Dispose() => _database.Dispose();
 
     // Where the rows stand: index and term.
-    private static (ulong Index, ulong Term) Begin(IOrderedKv database, uint levelMax)
+    private static (ulong Index, ulong Term) Open(IOrderedKv database, uint levelMax)
     {
         using IKvView view = database.View();
         if (SchemaVersions.Of(view) is { } version)

@@ -20,6 +20,6 @@ internal interface IReplicaHost
     /// <summary>Runs work that must not hold up the loop.</summary>
     void RunAside(Func<Task> work);
 
-    /// <summary>Runs work on the thread of the <see cref="LogApplier"/>, behind all earlier work.</summary>
-    void RunOnApplier(Action work);
+    /// <summary>Runs work of the <see cref="LogApplier"/> behind all earlier work of its stage. Prefetches have no order.</summary>
+    void RunStage(ApplyStage stage, Action work);
 }

@@ -54,6 +54,11 @@ public interface IStateMachine : IDisposable
     /// <exception cref="UnknownCommandException">A command of a newer program: the replica halts and must not guess.</exception>
     ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries);
 
+    /// <summary>As <see cref="Apply"/>, in stages. This call reads nothing, and may come while other batches are applied.</summary>
+    /// <param name="entries">They follow those of the previous batch.</param>
+    /// <param name="slices">Into how many parts the prefetch is divided; 0 for no prefetch.</param>
+    IStagedBatch Begin(ReadOnlySpan<CommittedEntry> entries, int slices);
+
     /// <summary>
     /// The newest start that the group has recorded of a replica; default if none. What comes from an earlier one comes from a copy or a
     /// restored backup of its folder.

@@ -13,7 +13,7 @@ namespace Predastore.Actors.Raft;
 /// Hosts the <see cref="ReplicaLoop"/> of a node with a mailbox, a timer and the journal. After a failed write the actor stops, and the next one
 /// recovers before it sends anything.
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "PostStop ends the thread")]
+[SuppressMessage("Reliability", "CA1001", Justification = "PostStop ends the threads")]
 public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 {
     /// <summary>Name under <c>/user</c>, the same on every node with a replica.</summary>
@@ -27,7 +27,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
     private readonly IActorRef _self;
     private readonly LoopTurns _turns;
     private readonly JournalFold _journal;
-    private readonly SerialThread _applier = new("raft-apply");
+    private readonly ApplierThreads _applier = new();
     private ReplicaLoop? _loop;
     private TickTimer? _ticks;
     private string _failure = "";
@@ -61,7 +61,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
 
     void IReplicaHost.RunAside(Func<Task> work) => _ = Task.Run(work);
 
-    void IReplicaHost.RunOnApplier(Action work) => _ = _applier.Start(work);
+    void IReplicaHost.RunStage(ApplyStage stage, Action work) => _applier.Run(stage, work);
 
     /// <inheritdoc/>
     protected override void OnRecover(object message)

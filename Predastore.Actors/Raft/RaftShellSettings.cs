@@ -17,6 +17,8 @@ namespace Predastore.Actors.Raft;
 public sealed record RaftShellSettings(
     ReplicaId Self, ByteString ClusterId, Membership Initial, Func<ReplicaStart> Start, IStateMachine Machine, IRaftPeers Peers, ulong Seed)
 {
+    internal const int PrefetchEntriesDefault = 8;
+
     /// <summary>Nodes that may have a replica: asked for the group by one that hears no leader.</summary>
     public IReadOnlyCollection<uint> Nodes { get; init; } = [];
 
@@ -63,6 +65,9 @@ public sealed record RaftShellSettings(
     /// loses its place.
     /// </summary>
     public int StallTicksMax { get; init; } = 100;
+
+    /// <summary>The entries that one thread prefetches, at least. A batch with fewer is not worth the hand-overs.</summary>
+    public int PrefetchEntriesMin { get; init; } = PrefetchEntriesDefault;
 
     /// <summary>Entries that a start may have to apply again; after more the state is made durable, or each start would take longer.</summary>
     public int ReplayMax { get; init; } = 1_000;

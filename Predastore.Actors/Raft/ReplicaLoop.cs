@@ -38,7 +38,7 @@ internal sealed partial class ReplicaLoop
         RaftState recovered = journal.State;
         RaftLog entries = recovered.Log;
         _state.Open(_folder, entries.BaseIndex);
-        _applier = new LogApplier(_state, settings.Copy, host, group.Metrics?.Timeline);
+        _applier = new LogApplier(_state, settings.Copy, host, group.Metrics?.Timeline, settings.PrefetchEntriesMin);
         RequireJournalOfState(entries);
         SnapshotMeta? rebuilt = Applied < entries.BaseIndex ? RebuildState(entries) : null;
         if (Applied > entries.BaseIndex)

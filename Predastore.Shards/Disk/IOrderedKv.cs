@@ -103,9 +103,9 @@ public interface IKvCursor : IDisposable
 }
 
 /// <summary>Puts and deletes that apply together, in order. Reusable after <see cref="Clear"/>; not thread-safe.</summary>
-public sealed class KvBatch
+public sealed class KvBatch(int capacity = 0)
 {
-    private readonly List<(byte[] Key, byte[]? Value)> _operations = [];
+    private readonly List<(byte[] Key, byte[]? Value)> _operations = new(capacity);
 
     /// <summary>The operations in order; a null value deletes.</summary>
     public IReadOnlyList<(byte[] Key, byte[]? Value)> Operations => _operations;

@@ -1,3 +1,4 @@
+using Predastore.Benchmarks.Apply;
 using Predastore.Benchmarks.Fill;
 using Predastore.Benchmarks.Links;
 using Predastore.Benchmarks.Load;
@@ -15,6 +16,8 @@ if (args is ["scale", .. string[] scale])
     return await ScaleProgram.RunAsync(scale);
 if (args is ["fill", .. string[] fill])
     return await FillProgram.RunAsync(fill);
+if (args is ["apply", string release, string directory])
+    return ApplyProgram.Run(release, directory);
 if (args is ["policies"])
     return PoliciesProgram.Run();
 BenchmarkDotNet.Running.BenchmarkSwitcher.FromAssembly(typeof(Program).Assembly).Run(args);

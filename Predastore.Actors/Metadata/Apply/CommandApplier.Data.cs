@@ -22,7 +22,7 @@ internal sealed partial class CommandApplier
         if (!data.Shape.IsEmpty) return Refuse(ResultCode.ResultInvalidArgument, "a new write has no shape");
         if (data.IsCompressed != (data.StoredSize > 0))
             return Refuse(ResultCode.ResultInvalidArgument, "only compressed data has a stored size");
-        if (data.Placement.Distinct().Count() != shards)
+        if (HasRepeats(data.Placement))
             return Refuse(ResultCode.ResultInvalidArgument, "two shards on one storage id");
 
         // The orphan rule rests on this: below low or in a closed session nothing is committed any more.
@@ -35,10 +35,11 @@ internal sealed partial class CommandApplier
     // The gateway has not learned the current ring, which may promise more than the one that it has used.
     private CommandResult? OutdatedRedundancy(DataRow data)
     {
-        ulong epoch = _rows.Peek(KeySchema.Cluster, ClusterRow.Parser)!.Epoch;
+        ulong epoch = _rows.SharedCluster!.Epoch;
         if (_command.Fence is null || data.Epoch >= epoch || _rows.Ring(epoch) is not { ParityShards: > 0 } ring)
             return null;
-        long[] hosts = _rows.Hosts.Of(_rows, data.Placement.Where((_, shard) => !data.Missing.Contains((uint)shard)));
+        long[] hosts =
+            [.. data.Placement.Where((_, shard) => !data.Missing.Contains((uint)shard)).Select(id => _rows.Hosts.Of(_rows, id))];
         bool hasSeveralHosts = ring.Members.DistinctBy(disk => (disk.Zone, disk.Host)).Skip(1).Any();
         int lost = hasSeveralHosts ? hosts.CountBy(host => host).Select(host => host.Value).DefaultIfEmpty().Max() : 1;
         return hosts.Length - lost < data.DataShards
@@ -46,12 +47,24 @@ internal sealed partial class CommandApplier
             : null;
     }
 
-    private CommandResult? StalePlacement(IEnumerable<uint> placement)
+    private static bool HasRepeats(IReadOnlyList<uint> placement)
     {
-        foreach (uint id in placement)
+        Span<uint> seen = stackalloc uint[placement.Count];
+        for (int shard = 0; shard < seen.Length; shard++)
         {
-            if (_rows.Peek(KeySchema.Storage(id), StorageRow.Parser)?.State == StorageState.StorageRemoved)
-                return Refuse(ResultCode.ResultStalePlacement, $"storage id {id} was removed");
+            if (seen[..shard].Contains(seen[shard] = placement[shard]))
+                return true;
+        }
+
+        return false;
+    }
+
+    private CommandResult? StalePlacement(IReadOnlyList<uint> placement)
+    {
+        for (int shard = 0; shard < placement.Count; shard++)
+        {
+            if (_rows.IsRemoved(placement[shard]))
+                return Refuse(ResultCode.ResultStalePlacement, $"storage id {placement[shard]} was removed");
         }
 
         return null;
@@ -138,9 +151,9 @@ internal sealed partial class CommandApplier
             placement[shard.Shard] = shard.StorageId;
         }
 
-        if (placement.Distinct().Count() != placement.Length)
+        if (HasRepeats(placement))
             return Refuse(ResultCode.ResultInvalidArgument, "two shards on one storage id");
-        if (StalePlacement(place.Places.Select(p => p.StorageId)) is { } stale) return stale;
+        if (StalePlacement([.. place.Places.Select(p => p.StorageId)]) is { } stale) return stale;
 
         if (!data.Placement.SequenceEqual(placement)) data.Placed = _index;
         if (place.Epoch > data.Epoch) data.Epoch = place.Epoch;

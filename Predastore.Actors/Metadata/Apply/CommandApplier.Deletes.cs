@@ -8,7 +8,7 @@ internal sealed partial class CommandApplier
 {
     private CommandResult Delete(DeleteVersions delete)
     {
-        if (_context.FindBucket(delete.Bucket, delete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
+        if (_context.PeekBucket(delete.Bucket, delete.BucketId) is not { } bucket) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, delete.DecidedOn) is { } changed) return changed;
         if (_migration.CheckDelete(bucket, delete.Items) is { } moving) return moving;
         CommandResult result = Ok();

@@ -40,13 +40,19 @@ internal sealed partial class CommandApplier
     private bool Assess(DataRow data, HealRow? heal)
     {
         if (_rows.Counters().ShapesCounted.IsEmpty) return false;
-        IEnumerable<uint> good = heal is null && data.Missing.Count == 0 ? data.Placement : data.Placement
-            .Where((_, shard) => !data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true);
+        Span<long> hosts = stackalloc long[data.Placement.Count];
+        int good = 0;
+        for (int shard = 0; shard < hosts.Length; shard++)
+        {
+            if (!data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true)
+                hosts[good++] = _rows.Hosts.Of(_rows, data.Placement[shard]);
+        }
+
         var code = new Geometry((int)data.DataShards, (int)data.ParityShards);
         ByteString before = data.Shape;
 
         // Data that was given up no longer counts against the redundancy of the store.
-        ByteString shape = DataShape.Of(code, data.Copies, _rows.Hosts.Of(_rows, good)).ToBytes();
+        ByteString shape = DataShape.BytesOf(code, data.Copies, hosts[..good]);
         _rows.SetShape(data, heal is { GivenUp: true } ? ByteString.Empty : shape);
         return data.Shape != before;
     }

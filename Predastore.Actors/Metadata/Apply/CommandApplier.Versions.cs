@@ -12,7 +12,9 @@ internal sealed partial class CommandApplier
 
     private CommandResult Put(PutVersion put)
     {
-        BucketRow? bucket = _context.FindBucket(put.Bucket, put.BucketId);
+        BucketRow? bucket = put is { Merge: false, Fill: null }
+            ? _context.PeekBucket(put.Bucket, put.BucketId)
+            : _context.FindBucket(put.Bucket, put.BucketId);
         if (bucket is null) return Refuse(ResultCode.ResultNoSuchBucket);
         if (CheckBasis(bucket, put.DecidedOn) is { } changed) return changed;
         if (put.Version is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
@@ -34,7 +36,6 @@ internal sealed partial class CommandApplier
     // Gives the row the bytes that the command brings or names. Null, or the refusal with nothing written.
     public CommandResult? AttachData(BucketRow bucket, PutVersion put, VersionRow row)
     {
-
         InlineData? inline = row.Inline;
         row.ClearData();
         row.Parts = 0;

@@ -50,25 +50,29 @@ internal sealed partial class CommandApplier
 
     private long TimeMs => _command.TimeMs;
 
-    /// <summary>Parses and applies an entry; an empty one does nothing.</summary>
-    /// <param name="rows">The rows, changed.</param>
-    /// <param name="entry">A command.</param>
-    /// <param name="index">Its log index.</param>
-    /// <param name="levelMax">Highest feature level that can be applied.</param>
+    /// <summary>The command of a log entry; null if the entry is empty.</summary>
     /// <exception cref="UnknownCommandException">The replica must halt.</exception>
-    public static CommandResult Apply(MetadataWriter rows, ReadOnlySpan<byte> entry, ulong index, uint levelMax)
+    public static Command? Parse(MetadataEntry entry)
     {
-        if (entry.IsEmpty) return new CommandResult { Index = index };
-        Command command;
         try
         {
-            command = Command.Parser.ParseFrom(entry);
+            return entry.Data.IsEmpty ? null : Command.Parser.ParseFrom(entry.Data.Span);
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw Unknown(index, "it is no command: " + e.Message);
+            throw Unknown(entry.Index, "it is no command: " + e.Message);
         }
+    }
 
+    /// <summary>Applies a command.</summary>
+    /// <param name="rows">The rows, changed.</param>
+    /// <param name="command">Changed too, so it can be applied only once. Null does nothing.</param>
+    /// <param name="index">Its log index.</param>
+    /// <param name="levelMax">Highest feature level that can be applied.</param>
+    /// <exception cref="UnknownCommandException">The replica must halt.</exception>
+    public static CommandResult Apply(MetadataWriter rows, Command? command, ulong index, uint levelMax)
+    {
+        if (command is null) return new CommandResult { Index = index };
         if (command.FeatureLevel > levelMax)
         {
             string needs = $"it needs feature level {command.FeatureLevel}, and version {FeatureLevels.Version} of the program serves up to {levelMax}";
@@ -123,7 +127,7 @@ internal sealed partial class CommandApplier
     private CommandResult Dispatch()
     {
         bool early = _command.OpCase is Command.OpOneofCase.InitCluster or Command.OpOneofCase.RegisterReplica;
-        ClusterRow? cluster = _rows.Peek(KeySchema.Cluster, ClusterRow.Parser);
+        ClusterRow? cluster = _rows.SharedCluster;
         if (!early && cluster is null)
             return Refuse(ResultCode.ResultRefused, "the cluster is not initialised");
         if (cluster is not null && Levels.Refusal(cluster, _command) is { } refusal) return refusal;

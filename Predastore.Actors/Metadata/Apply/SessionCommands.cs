@@ -83,6 +83,14 @@ internal readonly struct SessionCommands(MetadataWriter rows, ulong index)
         if (session is null || session.Closed)
             return Refuse(ResultCode.ResultSessionClosed, $"session {report.Session} is closed");
         int left = ResultsDeletedMax;
+
+        // Nearly every write id has a result, so a search would save nothing.
+        if (report.Low - session.Low <= ResultsDeletedMax && session.Forgotten.Count == 0)
+        {
+            for (; session.Low < report.Low; session.Low++)
+                rows.Delete(KeySchema.Result(((ulong)session.Id << 32) | session.Low));
+        }
+
         if (report.Low > session.Low) session.Low = DeleteResults(session.Id, session.Low, report.Low, ref left);
         while (session.Forgotten.Count > 0 && DeleteResults(session.Forgotten[0], 0, uint.MaxValue, ref left) == uint.MaxValue)
             session.Forgotten.RemoveAt(0);

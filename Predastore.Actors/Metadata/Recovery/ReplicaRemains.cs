@@ -146,7 +146,7 @@ public sealed class ReplicaRemains : IDisposable
             if (state.Position is null)
             {
                 // Applying an entry twice would do more harm than leaving it out.
-                database.Write(new MetadataWriter(view).ToBatch(journal.Last.Index, journal.Last.Term), sync: false);
+                database.Write(new MetadataWriter(view).Seal(journal.Last.Index, journal.Last.Term).Sorted(), sync: false);
                 _losses.Add($"The position of the state is unreadable, so changes after entry {journal.Base.Index} may be lost.");
             }
         }

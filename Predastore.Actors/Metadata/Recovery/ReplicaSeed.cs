@@ -119,7 +119,7 @@ public static class ReplicaSeed
             if (hasHistoryData)
                 rows.Counters().Rewind?.RecoveredIndex = 0;
             HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
-            database.Write(rows.ToBatch(begin.Index, begin.Term), sync: false);
+            database.Write(rows.Seal(begin.Index, begin.Term).Sorted(), sync: false);
         }
 
         database.Flush();

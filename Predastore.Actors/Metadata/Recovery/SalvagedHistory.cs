@@ -49,8 +49,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
         return _losses.Count <= NamedMax ? _losses : [.. _losses.Take(NamedMax), "The rewind state of more buckets is lost."];
     }
 
-    private static bool IsDeleted(BucketRow bucket)
-        => bucket.Name.StartsWith(KeySchema.DeletedBucketPrefix, StringComparison.Ordinal);
+    private static bool IsDeleted(BucketRow bucket) => KeySchema.IsDeletedBucket(bucket.Name);
 
     private void ReconcileRows(Func<MetadataReader, VersionRow, bool> isWhole)
     {

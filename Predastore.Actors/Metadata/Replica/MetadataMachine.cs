@@ -64,8 +64,8 @@ public sealed class MetadataMachine : IStateMachine
     /// <inheritdoc/>
     public string? Damage { get; private set; }
 
-    /// <summary>Runs the work of <see cref="Apply"/>. It may throw instead of waiting for a disk that hangs.</summary>
-    internal Action<Action>? Guard { get; init; }
+    /// <summary>Runs a stage of a batch. It may throw instead of waiting for a disk that hangs.</summary>
+    internal Action<ApplyStage, Action>? Guard { get; init; }
 
     /// <summary>The directory name of the open state.</summary>
     internal string Name => _current.Lease.Name;
@@ -127,41 +127,11 @@ public sealed class MetadataMachine : IStateMachine
 
     /// <inheritdoc/>
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
-    {
-        var batch = new MetadataEntry[entries.Length];
-        for (int i = 0; i < entries.Length; i++)
-        {
-            CommittedEntry entry = entries[i];
-            batch[i] = new MetadataEntry(entry.Position.Index, entry.Position.Term, entry.IsCommand ? entry.Command : default);
-            if (entry.IsCommand && entry.Command.IsEmpty)
-                throw new UnknownCommandException($"log entry {entry.Position.Index} is an empty command");
-        }
+        => new StagedEntries(this, _current.Lease, entries, slices: 0).Apply();
 
-        // A replica that stops waits only so long for a batch that hangs, and then closes the state.
-        StateLease lease = _current.Rent();
-        CommandResult[] results = [];
-        void Run() => results = Watch(lease, () => lease.Store.Apply(batch));
-        try
-        {
-            if (Guard is null) Run();
-            else Guard(Run);
-            Applied = new LogPosition(lease.Store.AppliedIndex, lease.Store.AppliedTerm);
-        }
-        finally
-        {
-            lease.Return();
-        }
-
-        var bytes = new ReadOnlyMemory<byte>[entries.Length];
-        for (int i = 0; i < bytes.Length; i++)
-        {
-            if (!entries[i].IsCommand) continue;
-            bytes[i] = results[i].ToByteArray();
-            if (results[i].Cluster is { } cluster) ClusterFeatureLevel = cluster.FeatureLevel;
-        }
-
-        return bytes;
-    }
+    /// <inheritdoc/>
+    public IStagedBatch Begin(ReadOnlySpan<CommittedEntry> entries, int slices)
+        => new StagedEntries(this, _current.Lease, entries, slices);
 
     /// <inheritdoc/>
     public ReplicaStart StartOf(ReplicaId replica)
@@ -280,6 +250,38 @@ public sealed class MetadataMachine : IStateMachine
     {
         if (_current.Lease is var lease && lease.Name == name) Report(lease, new KvException(KvFailure.Damaged, damage));
     }
+
+    /// <summary>Runs a stage of a batch, and keeps its state open meanwhile.</summary>
+    /// <exception cref="StateClosedException">The state of the batch is no longer in use.</exception>
+    internal void Run(ApplyStage stage, StateLease state, Action work)
+    {
+        // A replica that stops waits only so long for a batch that hangs, and then closes the state.
+        StateLease lease = _current.Rent();
+        try
+        {
+            if (lease != state)
+                throw new StateClosedException();
+
+            // Nobody waits long for a prefetch, and its failures are those of a guess.
+            if (stage == ApplyStage.Prefetch) work();
+            else if (Guard is null) Watched();
+            else Guard(stage, Watched);
+        }
+        finally
+        {
+            lease.Return();
+        }
+
+        void Watched() => Watch(lease, () =>
+        {
+            work();
+            return true;
+        });
+    }
+
+    /// <summary>Call it when a batch has been written.</summary>
+    internal void NoteApplied(MetadataStore store, uint? featureLevel)
+        => (Applied, ClusterFeatureLevel) = (new(store.AppliedIndex, store.AppliedTerm), featureLevel ?? ClusterFeatureLevel);
 
     private string SetAside(string name, string why, bool wasInUse)
     {

@@ -1,8 +1,13 @@
+using System.IO.Hashing;
+
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>Order and equality of byte arrays by content, unsigned.</summary>
 internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
+    // Clients choose keys, and must not be able to choose colliding ones.
+    private readonly long _seed = Random.Shared.NextInt64();
+
     /// <summary>The only instance.</summary>
     public static ByteOrder Instance { get; } = new();
 
@@ -22,10 +27,5 @@ internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>, 
     public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
 
     /// <inheritdoc/>
-    public int GetHashCode(ReadOnlySpan<byte> alternate)
-    {
-        var hash = new HashCode();
-        hash.AddBytes(alternate);
-        return hash.ToHashCode();
-    }
+    public int GetHashCode(ReadOnlySpan<byte> alternate) => (int)XxHash3.HashToUInt64(alternate, _seed);
 }

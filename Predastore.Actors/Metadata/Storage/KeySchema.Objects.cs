@@ -145,13 +145,15 @@ public static partial class KeySchema
 
     private static byte[] OfKey(byte table, ulong bucketId, string text, ReadOnlySpan<byte> suffix)
     {
-        byte[] escaped = Escape(text);
-        byte[] key = new byte[BucketBytes + escaped.Length + TerminatorBytes + suffix.Length];
+        byte[]? escaped = text.Contains('\0') ? Escape(text) : null;
+        int length = escaped?.Length ?? Encoding.UTF8.GetByteCount(text);
+        byte[] key = new byte[BucketBytes + length + TerminatorBytes + suffix.Length];
         key[0] = table;
         BinaryPrimitives.WriteUInt64BigEndian(key.AsSpan(1), bucketId);
-        escaped.CopyTo(key.AsSpan(BucketBytes));
-        key[BucketBytes + escaped.Length + 1] = 1;
-        suffix.CopyTo(key.AsSpan(BucketBytes + escaped.Length + TerminatorBytes));
+        if (escaped is null) Encoding.UTF8.GetBytes(text, key.AsSpan(BucketBytes));
+        else escaped.CopyTo(key.AsSpan(BucketBytes));
+        key[BucketBytes + length + 1] = 1;
+        suffix.CopyTo(key.AsSpan(BucketBytes + length + TerminatorBytes));
         return key;
     }
 }

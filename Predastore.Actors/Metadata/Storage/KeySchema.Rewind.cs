@@ -17,6 +17,8 @@ public static partial class KeySchema
     /// <summary>The row of a deleted bucket is stored under this prefix, its name, a slash and its id.</summary>
     internal const string DeletedBucketPrefix = "deleted/";
 
+    internal static bool IsDeletedBucket(string name) => name.StartsWith(DeletedBucketPrefix, StringComparison.Ordinal);
+
     internal static byte[] Past(PastRow row)
     {
         Span<byte> suffix = stackalloc byte[sizeof(ulong) + PositionBytes];

@@ -37,7 +37,7 @@ public partial class MetadataReader(IKvView view)
 
     /// <summary>A bucket by name. A deleted bucket that rewind keeps is found only by its id.</summary>
     public BucketRow? Bucket(string name) =>
-        name.StartsWith(KeySchema.DeletedBucketPrefix, StringComparison.Ordinal) ? null : Row(KeySchema.Bucket(name), BucketRow.Parser);
+        KeySchema.IsDeletedBucket(name) ? null : Row(KeySchema.Bucket(name), BucketRow.Parser);
 
     /// <summary>A bucket by id.</summary>
     public BucketRow? Bucket(ulong id) =>
@@ -131,7 +131,7 @@ public partial class MetadataReader(IKvView view)
     public List<StorageRow> Storages() => Rows([KeySchema.StorageTable], StorageRow.Parser);
 
     /// <summary>Number of data rows that name a storage id.</summary>
-    public ulong StorageUse(uint id) =>
+    public virtual ulong StorageUse(uint id) =>
         View.Get(KeySchema.StorageUse(id)) is { } value ? BinaryPrimitives.ReadUInt64BigEndian(value) : 0;
 
     /// <summary>A replica.</summary>

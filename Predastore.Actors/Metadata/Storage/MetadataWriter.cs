@@ -1,28 +1,31 @@
 using System.Buffers.Binary;
 using Google.Protobuf;
+using Predastore.Shards;
 using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
 /// Typed writes of one apply batch over a view; its reads see them. One writer serves several log entries; the counters are
-/// held until <see cref="ToBatch"/>.
+/// held until <see cref="Seal"/>.
 /// </summary>
 internal sealed partial class MetadataWriter : MetadataReader
 {
     private readonly KvOverlay _overlay;
     private readonly Counters _counters;
-    private uint? _featureLevel;
+    private readonly PlacementCounts _placements;
+    private readonly Dictionary<uint, bool> _removedDisks = [];
+    private ClusterRow? _cluster;
 
     public MetadataWriter(IKvView below)
         : this(new KvOverlay(below))
     {
     }
 
-    private MetadataWriter(KvOverlay overlay)
+    public MetadataWriter(KvOverlay overlay)
         : base(overlay)
     {
-        _overlay = overlay;
+        (_overlay, _placements) = (overlay, new PlacementCounts(overlay));
         _counters = base.Counters();
     }
 
@@ -53,8 +56,11 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>That of the cluster row, if these commands have written it.</summary>
     public ulong? RingEpoch { get; private set; }
 
-    /// <summary>That of the cluster, which must exist. Many rules ask for it, so it is read once.</summary>
-    public uint FeatureLevel => _featureLevel ??= Peek(KeySchema.Cluster, ClusterRow.Parser)!.FeatureLevel;
+    /// <summary>As <see cref="Peek"/> for the row of the cluster, which many rules ask for.</summary>
+    public ClusterRow? SharedCluster => _cluster ??= Peek(KeySchema.Cluster, ClusterRow.Parser);
+
+    /// <summary>That of the cluster, which must exist.</summary>
+    public uint FeatureLevel => SharedCluster!.FeatureLevel;
 
     /// <summary>The counters as they stand; changed in place.</summary>
     public override Counters Counters() => _counters;
@@ -63,16 +69,30 @@ internal sealed partial class MetadataWriter : MetadataReader
     public T? Peek<T>(ReadOnlySpan<byte> key, MessageParser<T> parser)
         where T : class, IMessage<T> => Parsed.Of(_overlay.Get(key), parser);
 
-    /// <summary>All writes and the applied position, as one batch.</summary>
-    public KvBatch ToBatch(ulong index, ulong term)
+    /// <summary>As <see cref="Peek"/> for a bucket.</summary>
+    public BucketRow? PeekBucket(string name)
+        => KeySchema.IsDeletedBucket(name) ? null : Peek(KeySchema.Bucket(name), BucketRow.Parser);
+
+    public bool IsRemoved(uint storageId)
+    {
+        if (_removedDisks.TryGetValue(storageId, out bool isRemoved))
+            return isRemoved;
+        return _removedDisks[storageId] = Peek(KeySchema.Storage(storageId), StorageRow.Parser)?.State == StorageState.StorageRemoved;
+    }
+
+    public override ulong StorageUse(uint id) => _placements.OfDisk(id) ?? base.StorageUse(id);
+
+    /// <summary>Ends the batch, and returns all its writes and the applied position.</summary>
+    public PendingBatch Seal(ulong index, ulong term)
     {
         byte[] applied = new byte[16];
-        BinaryPrimitives.WriteUInt64BigEndian(applied, index);
+        BinaryPrimitives.WriteUInt64BigEndian(applied, Planted.Has(PlantedBug.ReplayedTwice) ? index - 1 : index);
         BinaryPrimitives.WriteUInt64BigEndian(applied.AsSpan(8), term);
         _overlay.Set(KeySchema.Applied, applied);
         Put(KeySchema.Counters, _counters);
         WriteUsage();
-        return _overlay.ToBatch();
+        _placements.Write();
+        return _overlay.Seal(index);
     }
 
     public void Put(byte[] key, IMessage row) => _overlay.Set(key, row.ToByteArray());
@@ -86,7 +106,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutCluster(ClusterRow row)
     {
         Put(KeySchema.Cluster, row);
-        (_featureLevel, RingEpoch) = (row.FeatureLevel, row.Epoch);
+        (_cluster, RingEpoch) = (null, row.Epoch);
     }
 
     public void PutBucket(BucketRow row)
@@ -137,7 +157,11 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutSession(SessionRow row) => Put(KeySchema.Session(row.Id), row);
 
-    public void PutStorage(StorageRow row) => Put(KeySchema.Storage(row.Id), row);
+    public void PutStorage(StorageRow row)
+    {
+        Put(KeySchema.Storage(row.Id), row);
+        _removedDisks.Remove(row.Id);
+    }
 
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);
 
@@ -186,31 +210,15 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void SetShape(DataRow data, ByteString shape)
     {
         if (data.Shape == shape) return;
-        Count(data.Shape, add: false);
-        Count(data.Shape = shape, add: true);
-
-        void Count(ByteString of, bool add)
-        {
-            if (of.IsEmpty) return;
-            byte[] key = KeySchema.Shape(of.Span);
-            ShapeRow row = View.Get(key) is { } value ? ShapeRow.Parser.ParseFrom(value) : new ShapeRow { Shape = of };
-            ulong bytes = data.StoredBytes;
-            (row.Rows, row.Bytes) = add ? (row.Rows + 1, row.Bytes + bytes) : (row.Rows - 1, row.Bytes - bytes);
-            if (row.Rows == 0) Delete(key);
-            else Put(key, row);
-        }
+        _placements.CountShape(data.Shape, data.StoredBytes, add: false);
+        _placements.CountShape(data.Shape = shape, data.StoredBytes, add: true);
     }
 
     /// <summary>Counts data rows that name the storage ids of a placement, up or down.</summary>
-    public void CountUse(IEnumerable<uint> placement, bool add)
+    public void CountUse(IReadOnlyList<uint> placement, bool add)
     {
-        foreach (uint id in placement)
-        {
-            ulong use = StorageUse(id);
-            byte[] value = new byte[8];
-            BinaryPrimitives.WriteUInt64BigEndian(value, add ? use + 1 : use - 1);
-            PutRaw(KeySchema.StorageUse(id), value);
-        }
+        for (int shard = 0; shard < placement.Count; shard++)
+            _placements.CountDisk(placement[shard], add);
     }
 
     // Finds a version whose id is not its position.

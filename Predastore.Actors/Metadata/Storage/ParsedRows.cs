@@ -9,7 +9,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// </summary>
 internal sealed class ParsedRows
 {
-    private const int Slots = 512;
+    private const int Slots = 4096;
 
     private readonly (byte[] Value, object Row)[] _slots = new (byte[], object)[Slots];
 

@@ -9,15 +9,15 @@ internal sealed class RingHosts
     private readonly Dictionary<uint, long> _ofNode = [];
     private ulong _epoch;
 
-    /// <summary>A number for each storage id, the same for those of one host.</summary>
-    public long[] Of(MetadataWriter rows, IEnumerable<uint> storageIds)
+    /// <summary>A number for a storage id, the same for all of one host.</summary>
+    public long Of(MetadataWriter rows, uint storageId)
     {
-        ulong epoch = rows.Peek(KeySchema.Cluster, ClusterRow.Parser)!.Epoch;
+        ulong epoch = rows.SharedCluster!.Epoch;
         if (epoch != _epoch)
             Read(rows.Ring(epoch)!);
-        return [.. storageIds.Select(id => _ofStorage.TryGetValue(id, out long host) ? host : OutsideTheRing(id))];
-
-        long OutsideTheRing(uint id) => rows.Storage(id)?.Node is { } node ? _ofNode.GetValueOrDefault(node, -1L - node) : -1;
+        if (_ofStorage.TryGetValue(storageId, out long host))
+            return host;
+        return rows.Storage(storageId)?.Node is { } node ? _ofNode.GetValueOrDefault(node, -1L - node) : -1;
     }
 
     private void Read(RingRow ring)

@@ -11,15 +11,19 @@ internal sealed class PrimaryCalls(MirrorSet set, MirrorPlace place, TimeSpan pa
     // The wait is counted in steps, because a machine that stands still says nothing about its disks.
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(500);
 
-    private readonly SerialThread _thread = new("metadata-apply");
+    private readonly SerialThread _execute = new("metadata-apply"), _write = new("metadata-write");
 
-    /// <summary>Runs short work, and drops the primary if that takes too long.</summary>
-    public void RunShort(Action work) => Run(work, _thread.Start, patience);
+    /// <summary>Runs a stage of a batch, and drops the primary if that takes too long.</summary>
+    public void RunShort(ApplyStage stage, Action work) => Run(work, (stage == ApplyStage.Write ? _write : _execute).Start, patience);
 
     /// <summary>Runs work that may take long. The journal finds out whether the disk hangs.</summary>
     public void RunLong(Action work) => Run(work, place.Queue.Call, TimeSpan.MaxValue);
 
-    public void Dispose() => _thread.Dispose();
+    public void Dispose()
+    {
+        _execute.Dispose();
+        _write.Dispose();
+    }
 
     private void Run(Action work, Func<Action, Task> start, TimeSpan limit)
     {

@@ -122,7 +122,7 @@ internal sealed class ReplicaMirror : IDisposable
     public string[] MemberDirectories => [.. _set.Members.Select(place => place.Folder)];
 
     /// <summary>Runs a change of the state. If its disk hangs, the next member takes over.</summary>
-    public void Apply(Action change) => _databases.Applying.Calls.RunShort(change);
+    public void Apply(ApplyStage stage, Action change) => _databases.Applying.Calls.RunShort(stage, change);
 
     /// <summary>Records that the copies in use have everything that the replica has promised.</summary>
     public void Confirm()

@@ -36,6 +36,19 @@ public sealed class GoldenLogSpecs
         Assert.Equal(Convert.ToHexString(log.Hash), Convert.ToHexString(GoldenLog.HashOf(store)));
     }
 
+    [Theory]
+    [MemberData(nameof(Logs))]
+    public void Log_should_make_the_same_rows_and_results_in_the_pipeline(string name)
+    {
+        GoldenLog log = GoldenLog.Read(Path.Combine(Folder, name));
+        using MetadataStore serial = Bench.Open(new MemoryKvFactory(), "/state"), staged = Bench.Open(new MemoryKvFactory(), "/state");
+
+        List<CommandResult> results = new RandomStages(staged, new Random(name.Length)).Apply(log.Entries);
+
+        Assert.Equal(Convert.ToHexString(log.Hash), Convert.ToHexString(GoldenLog.HashOf(staged)));
+        Assert.Equal(serial.Apply(log.Entries).Select(result => result.Code), results.Select(result => result.Code));
+    }
+
     /// <summary>A command without a golden log could change its meaning unnoticed.</summary>
     [Fact]
     public void Logs_of_the_first_release_should_have_every_command_that_it_knew()

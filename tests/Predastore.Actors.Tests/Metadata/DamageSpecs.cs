@@ -55,7 +55,7 @@ public sealed class DamageSpecs : BenchSpecs
         Action meanwhile = () => { };
         using var machine = new MetadataMachine("/replica", new MemoryDisk(), new MemoryKvFactory())
         {
-            Guard = apply => (apply + meanwhile)(),
+            Guard = (_, apply) => (apply + meanwhile)(),
         };
         machine.Open("");
         meanwhile = () =>

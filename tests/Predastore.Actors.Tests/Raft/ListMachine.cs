@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
@@ -21,6 +22,9 @@ internal sealed class ListMachine(string root) : IStateMachine
     public int Snapshots { get; private set; }
 
     public int Batches { get; private set; }
+
+    /// <summary>The stages that large batches have passed, each with the first command of its batch.</summary>
+    public ConcurrentQueue<string> Stages { get; } = [];
 
     public int Flushes { get; private set; }
 
@@ -91,6 +95,8 @@ internal sealed class ListMachine(string root) : IStateMachine
             return results;
         }
     }
+
+    public IStagedBatch Begin(ReadOnlySpan<CommittedEntry> entries, int slices) => new Staged(this, entries.ToArray());
 
     public void Flush()
     {
@@ -182,5 +188,29 @@ internal sealed class ListMachine(string root) : IStateMachine
         }
 
         public void Dispose() => _bytes.Dispose();
+    }
+
+    private sealed class Staged(ListMachine machine, CommittedEntry[] entries) : IStagedBatch
+    {
+        public void Prefetch(int slice) => throw new IOException("a prefetch may always fail");
+
+        public void Execute()
+        {
+            Note(ApplyStage.Execute);
+            if (entries.Any(entry => entry.Command.Span.StartsWith("?"u8)))
+                throw new UnknownCommandException("a command of a newer program");
+        }
+
+        public void Encode()
+        {
+        }
+
+        public ReadOnlyMemory<byte>[] Write()
+        {
+            Note(ApplyStage.Write);
+            return machine.Apply(entries);
+        }
+
+        private void Note(ApplyStage stage) => machine.Stages.Enqueue($"{stage} {Encoding.UTF8.GetString(entries[0].Command.Span)}");
     }
 }

@@ -6,6 +6,8 @@ namespace Predastore.Actors.Tests.Raft;
 /// <summary>The applier lags behind the commit index, and the loop continues.</summary>
 public sealed class LogApplierSpecs : IDisposable
 {
+    private const int LargeBatch = 8;
+
     private readonly LoopGroup _group = new();
     private readonly LoopGroup.Member _leader;
     private readonly LoopGroup.Member _follower;
@@ -110,6 +112,52 @@ public sealed class LogApplierSpecs : IDisposable
         Assert.Empty(_leader.Machine.Lines);
     }
 
+    [Fact]
+    public void Batch_should_be_executed_while_the_previous_one_is_written_and_a_small_one_should_not_overtake_them()
+    {
+        _leader.StageMs[ApplyStage.Write] = 100;
+        ProposeTogether("a", "b");
+        Task last = _leader.Propose("c");
+
+        _group.RunUntil(200, () => last.IsCompleted);
+
+        Assert.Equal(["Execute a", "Execute b", "Execute c", "Write a", "Write b", "Write c"], _leader.Machine.Stages);
+    }
+
+    [Fact]
+    public void Batch_should_go_on_without_a_prefetch_that_hangs()
+    {
+        _leader.StageMs[ApplyStage.Prefetch] = 60_000;
+        ProposeTogether("a");
+        Assert.Empty(_leader.Machine.Stages);
+
+        _group.RunUntil(500, () => _leader.Machine.Lines.Count == LargeBatch);
+    }
+
+    [Fact]
+    public void Batch_that_fails_should_let_the_earlier_ones_be_written_and_no_later_one()
+    {
+        _leader.StageMs[ApplyStage.Write] = 100;
+        ProposeTogether("a", "?", "b");
+
+        _group.RunUntil(500, () => _leader.Group.Status.Phase == RaftPhase.Halted);
+        _group.RunFor(500);
+
+        Assert.Equal(["Execute a", "Execute ?", "Write a"], _leader.Machine.Stages);
+    }
+
+    [Fact]
+    public void Stopped_replica_should_not_write_the_batches_that_it_has_executed()
+    {
+        _leader.StageMs[ApplyStage.Write] = 100;
+        ProposeTogether("a");
+
+        _leader.Stop();
+        _group.RunFor(500);
+
+        Assert.Equal(["Execute a"], _leader.Machine.Stages);
+    }
+
     [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 100)]
@@ -123,6 +171,17 @@ public sealed class LogApplierSpecs : IDisposable
         group.RunUntil(200, () => proposed[^1].IsCompleted);
 
         Assert.Equal(server.WriteMs + waitMs, group.NowMs - start);
+    }
+
+    // Each command makes a large batch of its own.
+    private void ProposeTogether(params string[] commands)
+    {
+        foreach (string command in commands)
+        {
+            for (int i = 0; i < LargeBatch; i++)
+                _ = _leader.Propose(command);
+            _group.RunFor(10);
+        }
     }
 
     private void Commit(LoopGroup.Member through, params string[] commands)

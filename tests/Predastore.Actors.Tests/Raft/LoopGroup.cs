@@ -129,6 +129,9 @@ internal sealed class LoopGroup : IDisposable
         /// <summary>How long the applier takes for one batch.</summary>
         public int ApplyMs { get; set; }
 
+        /// <summary>How long the other stages of a large batch take.</summary>
+        public Dictionary<ApplyStage, int> StageMs { get; } = [];
+
         public Task<ProposeResult> Propose(string command = "x")
         {
             var request = new RaftRequests.Propose(ByteString.CopyFromUtf8(command), Grows: false);
@@ -160,8 +163,14 @@ internal sealed class LoopGroup : IDisposable
 
         void IReplicaHost.RunAside(Func<Task> work) => _all.After(AsideMs, () => work());
 
-        void IReplicaHost.RunOnApplier(Action work)
+        void IReplicaHost.RunStage(ApplyStage stage, Action work)
         {
+            if (stage != ApplyStage.Execute)
+            {
+                _all.After(StageMs.GetValueOrDefault(stage), work);
+                return;
+            }
+
             _applierBusyUntil = Math.Max(_applierBusyUntil, _all.NowMs) + ApplyMs;
             _all.After((int)(_applierBusyUntil - _all.NowMs), work);
         }

@@ -24,7 +24,7 @@ public sealed class RestoreCostSpecs : HistoryBench
 
         var batch = new MetadataWriter(view);
         List<CommandResult> results = Bench.Log[first..]
-            .ConvertAll(entry => CommandApplier.Apply(batch, entry.Data.Span, entry.Index, FeatureLevels.Max));
+            .ConvertAll(entry => CommandApplier.Apply(batch, CommandApplier.Parse(entry), entry.Index, FeatureLevels.Max));
 
         Assert.Equal((Keys, job), (job.Counts.Restored, results[^1].Rewind.Restores[0]));
         Assert.InRange(view.Moves, Keys, 30 * Keys);

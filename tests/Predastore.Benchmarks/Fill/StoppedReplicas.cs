@@ -65,8 +65,9 @@ internal sealed class StoppedReplicas : IMetadata, IDisposable
         using IKvView view = _database.View();
         var rows = new MetadataWriter(view) { Hosts = _hosts };
         (ulong index, ulong term) = new MetadataReader(view).Applied();
-        CommandResult[] results = [.. commands.Select(command => CommandApplier.Apply(rows, command, index, FeatureLevels.Max))];
-        _database.Write(rows.ToBatch(index, term), sync: false);
+        CommandResult[] results =
+            [.. commands.Select(command => CommandApplier.Apply(rows, Command.Parser.ParseFrom(command), index, FeatureLevels.Max))];
+        _database.Write(rows.Seal(index, term).Sorted(), sync: false);
         return results;
     }
 }

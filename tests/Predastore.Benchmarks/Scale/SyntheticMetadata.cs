@@ -137,7 +137,7 @@ internal sealed class SyntheticMetadata : IDisposable
         Database.Flush();
     }
 
-    private static VersionRow Version(string key) => new()
+    public static VersionRow Version(string key) => new()
     {
         Key = key,
         Owner = "me",
@@ -166,7 +166,7 @@ internal sealed class SyntheticMetadata : IDisposable
         return row;
     }
 
-    private static ByteString Noise(int length)
+    public static ByteString Noise(int length)
     {
         byte[] bytes = new byte[length];
         Random.Shared.NextBytes(bytes);

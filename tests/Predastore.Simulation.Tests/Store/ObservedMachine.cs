@@ -12,13 +12,10 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
 
     public bool IsBulk(ReadOnlyMemory<byte> command) => inner.IsBulk(command);
 
-    public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
-    {
-        ReadOnlyMemory<byte>[] results = inner.Apply(entries);
-        for (int i = 0; i < results.Length; i++)
-            applied(entries[i], results[i]);
-        return results;
-    }
+    public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries) => Report(entries, inner.Apply(entries));
+
+    public IStagedBatch Begin(ReadOnlySpan<CommittedEntry> entries, int slices)
+        => new ObservedBatch(this, inner.Begin(entries, slices), entries.ToArray());
 
     public void Open(string folder) => inner.Open(folder);
 
@@ -37,4 +34,22 @@ internal sealed class ObservedMachine(IStateMachine inner, Action<CommittedEntry
     public void Discard(string folder) => inner.Discard(folder);
 
     public void Dispose() => inner.Dispose();
+
+    private ReadOnlyMemory<byte>[] Report(ReadOnlySpan<CommittedEntry> entries, ReadOnlyMemory<byte>[] results)
+    {
+        for (int i = 0; i < results.Length; i++)
+            applied(entries[i], results[i]);
+        return results;
+    }
+
+    private sealed class ObservedBatch(ObservedMachine machine, IStagedBatch batch, CommittedEntry[] entries) : IStagedBatch
+    {
+        public void Prefetch(int slice) => batch.Prefetch(slice);
+
+        public void Execute() => batch.Execute();
+
+        public void Encode() => batch.Encode();
+
+        public ReadOnlyMemory<byte>[] Write() => machine.Report(entries, batch.Write());
+    }
 }

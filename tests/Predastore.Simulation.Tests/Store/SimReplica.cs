@@ -28,7 +28,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     private readonly ReplicaLoop _loop;
     private readonly bool _hasSlowApplier;
     private readonly int _tickMs;
-    private long _applierBusyUntil;
+    private readonly long[] _stageBusyUntil = new long[Enum.GetValues<ApplyStage>().Length];
     private long _sequence;
     private long _diskBusyUntil;
 
@@ -74,6 +74,9 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             new ObservedMachine(Machine, OnApplied), this, seed)
         {
             Core = raft,
+
+            // The replicas of one group differ, and must reach the same rows.
+            PrefetchEntriesMin = new[] { 1, 2, 2, int.MaxValue }[seed / 6 % 4],
             Copy = host.RepairSource,
             Time = process.Time,
             Compaction = new Compaction(simulation.Settings.CompactEntries, simulation.Settings.CompactTail, long.MaxValue, long.MaxValue),
@@ -179,15 +182,16 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
     // Such work waits for the disk, so entries and snapshots arrive during a flush.
     void IReplicaHost.RunAside(Func<Task> work) => _process.After(_simulation.DiskDelay(_process.Host), () => work());
 
-    // A slow applier lags behind the commit index, so reads, elections, snapshots and crashes meet pending batches.
-    void IReplicaHost.RunOnApplier(Action work)
+    // A slow applier lags behind the commit index, so reads, elections, snapshots and crashes meet batches in every stage.
+    void IReplicaHost.RunStage(ApplyStage stage, Action work)
     {
         long now = _simulation.Clock.Now;
         int delayMs = _hasSlowApplier ? _simulation.DiskDelay(_process.Host) : 0;
         if (_hasSlowApplier && _simulation.ClockRandom.Next(100) == 0)
             delayMs += _simulation.ClockRandom.Next(8 * _tickMs);
-        _applierBusyUntil = Math.Max(_applierBusyUntil, now + delayMs);
-        _process.After(_applierBusyUntil - now, work);
+        ref long busyUntil = ref _stageBusyUntil[(int)stage];
+        busyUntil = stage == ApplyStage.Prefetch ? now + delayMs : Math.Max(busyUntil, now + delayMs);
+        _process.After(busyUntil - now, work);
     }
 
     void IRaftPeers.Send(uint node, IMessage message)
