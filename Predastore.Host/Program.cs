@@ -10,6 +10,7 @@ internal static class Program
     private static Task<int> Main(string[] args)
     {
         OpenFilesLimit.Raise();
+        RuntimeTuning.FitYoungGeneration(args);
         RuntimeTuning.FitThreads(disks: 0);
         return CommandLine.RunAsync(args, CommandContext.OfProcess(RunningNode.StartAsync));
     }

@@ -83,6 +83,16 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>The threads that read ahead for the metadata applier. They wait for the disk, so even few cores need some.</summary>
     public int PrefetchThreads => Math.Clamp(Cores, 4, 32);
 
+    /// <summary>The threads for metadata queries that have to read the disk.</summary>
+    public int QueryThreads => Scaled(Math.Clamp(4 * Cores, 16, 128), least: 4);
+
+    /// <summary>
+    /// What may be allocated between two garbage collections, each of which stops all threads. Many cores allocate fast. Null if
+    /// the default of the runtime, which follows the CPU cache, is about as large.
+    /// </summary>
+    public long? YoungGenerationBytes
+        => Math.Min(Math.Min(Cores * (16L << 20), 256L << 20), SpareBytes / 32) is >= 64L << 20 and var bytes ? bytes : null;
+
     /// <summary>The table files that all databases keep open. Segments and sockets need the rest.</summary>
     public int DatabaseFiles => (OpenFiles ?? FilesUnknown) / 4;
 

@@ -59,6 +59,7 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
                 _ => Failed(StoreFailure.Unavailable, "this node runs a version that does not support this request"),
             };
             reply.RingEpoch = replica.RingEpoch;
+            KnownBuckets.LeaveOut(request, reply);
             return reply;
         }
         catch (StoreException error)
@@ -78,6 +79,13 @@ public sealed class MetadataEndpoint(IMetadata replica, IRaftGroup? group = null
     /// <summary>As above on bytes, for the data plane.</summary>
     public async Task<byte[]> HandleAsync(ReadOnlyMemory<byte> request, CancellationToken cancel)
         => (await HandleAsync(MetadataRequest.Parser.ParseFrom(request.Span), cancel).ConfigureAwait(false)).ToByteArray();
+
+    /// <summary>A large frame would hold up heartbeats, so the sender is told to repeat its request on the data plane.</summary>
+    internal static MetadataReply Fit(MetadataRequest request, MetadataReply reply, int bytesMax)
+        => (request.Query is not null || request.RepeatsCommand) && reply.Outcome == MetadataReply.Types.Outcome.Answered
+            && reply.CalculateSize() > bytesMax
+            ? new MetadataReply { Outcome = MetadataReply.Types.Outcome.TooLarge }
+            : reply;
 
     private static MetadataReply Failed(StoreFailure failure, string message) => new()
     {

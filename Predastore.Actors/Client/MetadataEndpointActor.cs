@@ -31,10 +31,6 @@ public sealed class MetadataEndpointActor : ReceiveActor
     private static async Task AnswerAsync(MetadataEndpoint endpoint, MetadataRequest request, IActorRef sender, IActorRef self)
     {
         MetadataReply reply = await endpoint.HandleAsync(request, CancellationToken.None).ConfigureAwait(false);
-
-        // A frame over the limit would hold up heartbeats. The sender repeats the request on the data plane.
-        if ((request.Query is not null || request.RepeatsCommand) && reply.CalculateSize() > MetadataEndpoint.ControlBytesMax)
-            reply = new MetadataReply { Outcome = MetadataReply.Types.Outcome.TooLarge };
-        sender.Tell(reply, self);
+        sender.Tell(MetadataEndpoint.Fit(request, reply, MetadataEndpoint.ControlBytesMax), self);
     }
 }

@@ -21,11 +21,15 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
     // Three rounds of the cluster watch, which asks every 3 seconds.
     private static readonly TimeSpan ResponseHolds = TimeSpan.FromSeconds(10);
 
+    private readonly KnownBuckets _buckets = new();
     private int _turn;
     private long _respondedAt;
     private ulong _ringEpoch;
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The way past Akka.Remote; null while the cluster lacks the feature level for it.</summary>
+    internal Func<StraightRequests?> Straight { get; init; } = static () => null;
 
     /// <summary>Asks a node on its peer port; null if it is not reachable. The simulation replaces this.</summary>
     internal Func<uint, MetadataRequest, TimeSpan, CancellationToken, Task<MetadataReply>?> AskPeer { get; init; }
@@ -62,7 +66,10 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
     /// <inheritdoc/>
     public async Task<QueryResult> QueryAsync(Query query, TimeSpan timeout, CancellationToken cancel)
     {
-        MetadataReply reply = await AskAsync(new MetadataRequest { Query = query }, timeout, cancel).ConfigureAwait(false);
+        var request = new MetadataRequest { Query = query };
+        KnownBuckets.Known? offered = _buckets.Offer(request);
+        MetadataReply reply = await AskAsync(request, timeout, cancel).ConfigureAwait(false);
+        _buckets.Complete(request, reply, offered);
         return reply.Answer ?? throw Failed(reply);
     }
 
@@ -120,7 +127,8 @@ public sealed class RemoteMetadata(ITopology topology, BulkRequest bulk) : IMeta
         {
             if (!onBulk)
             {
-                return AskPeer(node, request, timeout + Grace, cancel) is { } asked
+                TimeSpan wait = timeout + Grace;
+                return (Straight()?.TryAsk(node, request, wait, cancel) ?? AskPeer(node, request, wait, cancel)) is { } asked
                     ? await WatchAsync(node, asked).ConfigureAwait(false)
                     : new MetadataReply { Outcome = MetadataReply.Types.Outcome.Unavailable, Message = $"node {node} is not reachable" };
             }

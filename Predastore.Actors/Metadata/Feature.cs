@@ -361,4 +361,10 @@ public static class Feature
 
     /// <summary>An undo keeps the new key of a renamed object if it replaces that object under the old key.</summary>
     public const uint KeptRenames = 6;
+
+    /// <summary>Nodes without a replica send their commands and queries past Akka.Remote.</summary>
+    public const uint StraightRequests = 6;
+
+    /// <summary>A snapshot for another replica consists of the table files of the database.</summary>
+    public const uint TableSnapshots = 6;
 }

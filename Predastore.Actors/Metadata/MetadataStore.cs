@@ -152,6 +152,9 @@ public sealed class MetadataStore : IDisposable
     /// <summary>On return everything applied survives a crash.</summary>
     public void Flush() => _database.Flush();
 
+    /// <summary>As <see cref="IOrderedKv.SaveCheckpoint"/>, with the applied position as the mark.</summary>
+    internal KvCheckpoint? SaveCheckpoint(string directory) => _inner.SaveCheckpoint(directory, KeySchema.Applied);
+
     /// <summary>The hash of all rows: equal on replicas that applied the same entries.</summary>
     public static byte[] Hash(IKvView view)
     {

@@ -17,6 +17,8 @@ internal sealed class MetadataCopySource : IMetadataCopySource
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5), FollowedFor = TimeSpan.FromMinutes(5);
 
+    private static readonly TimeSpan HoldInterval = TimeSpan.FromSeconds(10);
+
     private readonly NodeReplica? _replica;
     private readonly NodePeers _peers;
     private readonly NodeAddresses _addresses;
@@ -32,7 +34,7 @@ internal sealed class MetadataCopySource : IMetadataCopySource
         peers.Serve(QuestionKinds.CopyTail, TailRequest.Parser, RequestBytesMax, (_, request) =>
         {
             _askedAt = TimeProvider.System.GetTimestamp();
-            return IsLocal || request.All ? Recent.Read(request) : new TailReply();
+            return IsLocal || request.All ? ReadOwnTail(request) : new TailReply();
         });
         service.Handle(QuestionKinds.CopySnapshot, async (_, output, _, cancel)
             => await ReadLocalAsync(rows => SendAsync(rows, output, cancel)).ConfigureAwait(false));
@@ -62,7 +64,7 @@ internal sealed class MetadataCopySource : IMetadataCopySource
     public async Task<TailReply> ReadTailAsync(TailRequest request, CancellationToken cancel)
     {
         // What a replica has applied stays true after it has stopped, or has lost its leader.
-        TailReply own = Recent.Read(request);
+        TailReply own = ReadOwnTail(request);
         if (_replica is { IsOutOfService: false, Status: { Phase: RaftPhase.Running, Readable: true, Outside: false } }
             || own.Entries.Count > 0 || (request.All && own.State == TailState.Complete))
             return own;
@@ -99,11 +101,23 @@ internal sealed class MetadataCopySource : IMetadataCopySource
         }
     }
 
+    private TailReply ReadOwnTail(TailRequest request)
+    {
+        TailReply reply = Recent.Read(request);
+        return reply.State == TailState.Gap && _replica is { IsOutOfService: false, Raft.Group.History: { } history }
+            ? HistoryTail.Read(history, request, _replica.Status.BaseIndex)
+            : reply;
+    }
+
     private async Task ReadLocalAsync(Func<Stream, Task> read)
     {
         using ISnapshotSource snapshot = _replica is { Status.Readable: true } replica ? replica.Machine.TakeSnapshot()
             : throw new IOException($"node {_peers.Self} has no readable metadata replica");
         await using var rows = new SnapshotStream(snapshot);
+
+        // The copy will need the entries after it, and it may take hours.
+        using ITimer hold = TimeProvider.System.CreateTimer(
+            _ => _replica.Raft.Group.History?.Hold(snapshot.Position.Index), null, HoldInterval, HoldInterval);
         await read(rows).ConfigureAwait(false);
     }
 

@@ -30,7 +30,6 @@ internal sealed class NodeReplica : IDisposable
     private readonly RaftMetrics _raftMetrics;
     private readonly Topology.ITopology _topology;
     private readonly MetadataSpace _space;
-    private readonly MetadataEndpoint _endpoint;
     private readonly FolderWatch _watch;
     private readonly NodeMirror? _copies;
     private readonly string? _sharedDisk;
@@ -91,6 +90,7 @@ internal sealed class NodeReplica : IDisposable
                 Advice = advice,
                 Compaction = settings.Compaction ?? shell.Compaction.On(_space.Budget.Space.TotalBytes),
                 KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
+                SendsTables = () => Machine.ClusterFeatureLevel >= Feature.TableSnapshots,
             },
         };
         // A node that never has a peer need not wait for one, and sends no heartbeats.
@@ -124,14 +124,14 @@ internal sealed class NodeReplica : IDisposable
         _copies?.Mirror.Moved += Raft.Group.Fail;
         _watch.Start(Raft, TimeProvider.System);
         Local = new MetadataReplica(Raft.Group, Machine, _space);
-        _endpoint = new MetadataEndpoint(Local, Raft.Group) { Refusal = Refusal };
+        Endpoint = new MetadataEndpoint(Local, Raft.Group) { Refusal = Refusal };
         Machine.Damaged += Raft.Group.Fail;
         Raft.Serve(service.Handle);
         service.Handle(MetadataEndpoint.MessageKind, async (input, output, _, cancel) =>
         {
             ReadOnlyMemory<byte> request = await MessageBody.ReadAsync(input, MetadataRequestBytesMax, "metadata request", cancel)
                 .ConfigureAwait(false);
-            await output.WriteAsync(await _endpoint.HandleAsync(request, cancel).ConfigureAwait(false), cancel)
+            await output.WriteAsync(await Endpoint.HandleAsync(request, cancel).ConfigureAwait(false), cancel)
                 .ConfigureAwait(false);
         });
     }
@@ -172,6 +172,9 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>Commands and queries through this replica.</summary>
     public MetadataReplica Local { get; }
+
+    /// <summary>Serves the commands and queries of other nodes.</summary>
+    public MetadataEndpoint Endpoint { get; }
 
     public RaftStatus Status => Raft.Group.Status;
 
@@ -223,7 +226,7 @@ internal sealed class NodeReplica : IDisposable
         builder.WithRaft(Raft);
         builder.WithActors((system, _) =>
         {
-            system.ActorOf(MetadataEndpointActor.Props(_endpoint), MetadataEndpointActor.Name);
+            system.ActorOf(MetadataEndpointActor.Props(Endpoint), MetadataEndpointActor.Name);
             system.ActorOf(JobActor.Props(jobs, sessions.Job), "session-reaper");
             if (_copies is not null)
                 system.ActorOf(JobActor.Props(jobs, _copies.JobOf(Raft, Machine)), "metadata-copies");

@@ -72,9 +72,19 @@ public interface IStateMachine : IDisposable
     /// <summary>A consistent view of the whole state as it is now. The caller disposes it; it may outlive later applies.</summary>
     ISnapshotSource TakeSnapshot();
 
+    /// <summary>
+    /// As <see cref="TakeSnapshot"/>, but with the files of the state, which are many times faster to send. It waits for the disk,
+    /// and any thread may call it. Null if the state cannot be sent like that.
+    /// </summary>
+    /// <exception cref="IOException">The disk is full or broken.</exception>
+    ISnapshotSource? TakeTables() => null;
+
     /// <summary>Starts to receive a snapshot into a new folder beside the state in use.</summary>
     /// <exception cref="IOException">The disk is full or broken.</exception>
     ISnapshotSink ReceiveSnapshot(LogPosition position);
+
+    /// <summary>As <see cref="ReceiveSnapshot"/>, for one of <see cref="TakeTables"/>.</summary>
+    ISnapshotSink ReceiveTables(LogPosition position) => throw new InvalidDataException("this state has no table files");
 
     /// <summary>
     /// Puts a received snapshot in the place of the state; <see cref="Applied"/> is then its position. Called after the journal names

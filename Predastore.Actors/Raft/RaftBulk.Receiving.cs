@@ -98,7 +98,8 @@ public sealed partial class RaftBulk
 
         // At most one received state lies beside the one in use.
         _cut.DropAll();
-        return new Incoming(id, _machine.ReceiveSnapshot(new LogPosition(message.Snapshot.Index, message.Snapshot.Term)));
+        var position = new LogPosition(message.Snapshot.Index, message.Snapshot.Term);
+        return new Incoming(id, message.Resumable is { Tables: true } ? _machine.ReceiveTables(position) : _machine.ReceiveSnapshot(position));
     }
 
     private async Task<string> ReceiveAsync(RaftMessage message, Stream input, CancellationToken cancel)

@@ -86,7 +86,7 @@ public sealed partial class RaftBulk : IAsyncDisposable
                 ulong offset = resumable.ReadBytes == 0 ? 0 : await AskOffsetAsync(peer, message, limit.Token).ConfigureAwait(false);
                 if (resumable.ReadBytes > 0 && !resumable.TryResumeAt(offset))
                     return false;
-                message.Resumable = new SnapshotTransfer { Id = resumable.Id, Offset = offset };
+                message.Resumable = new SnapshotTransfer { Id = resumable.Id, Offset = offset, Tables = resumable.HasTables };
             }
 
             ReadOnlyMemory<byte> reply = await ExchangeAsync(peer, message, snapshot, limit.Token).ConfigureAwait(false);

@@ -47,6 +47,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <inheritdoc cref="RebuildProgress"/>
     internal RebuildProgress Rebuild { get; } = new(time ?? TimeProvider.System);
 
+    /// <summary>The entries that the journal has dropped; null if the replica keeps none, or has not started.</summary>
+    internal History.RaftHistory? History { get; set; }
+
     /// <summary>Reads that wait for the next round.</summary>
     internal GatheredReads Reads { get; } = new();
 

@@ -60,6 +60,9 @@ public sealed record RaftShellSettings(
     /// </summary>
     public Func<bool> KeepsMore { get; init; } = static () => false;
 
+    /// <summary>True once all replicas can receive <see cref="IStateMachine.TakeTables"/>.</summary>
+    public Func<bool> SendsTables { get; init; } = static () => false;
+
     /// <summary>
     /// Ticks for which committed entries wait while the state is stalled. Then they are applied, so that a leader whose disk hangs
     /// loses its place.

@@ -4,6 +4,7 @@ namespace Predastore.Actors.Raft;
 
 /// <summary>
 /// A message between replicas outside of Akka.Remote: its type in 1 byte, then protobuf to the end. A number is never given to another type.
+/// The numbers from <see cref="Remoting.StraightLine.FirstRequestType"/> on are not for Raft.
 /// </summary>
 internal static class RaftWire
 {

@@ -66,12 +66,12 @@ internal sealed partial class ReplicaLoop
     {
         RaftLog log = _node.Log;
         IReadOnlyList<Entry> dropped = KeepsHistory ? log.Slice(log.BaseIndex + 1, to, long.MaxValue) : [];
-        (ulong termBefore, string folder) = (log.BaseTerm, _folder);
+        (ulong termBefore, string folder, ulong needed) = (log.BaseTerm, _folder, LastUnneeded(0));
         _compacting = true;
         RunAside(failure => new Flushed(to, folder, failure), () =>
         {
             if (dropped.Count > 0)
-                _history!.Append(termBefore, dropped);
+                _history!.Append(termBefore, dropped, needed);
             if (!Planted.Has(PlantedBug.CutBeforeFlush))
                 _state.Flush();
             if (to > 0)

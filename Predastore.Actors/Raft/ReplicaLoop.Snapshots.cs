@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Event;
 using Predastore.Actors.Raft.Core;
 using Predastore.Shards;
@@ -46,7 +47,61 @@ internal sealed partial class ReplicaLoop
             cut = null;
         }
 
-        Outgoing transfer = cut ?? BeginTransfer(to);
+        if (cut is null && _settings.SendsTables())
+            TakeTables(to);
+        else
+            SendSnapshot(cut ?? BeginTransfer(to, tables: null));
+    }
+
+    // That takes a flush, so it runs on another thread. The log keeps everything from here on meanwhile.
+    private void TakeTables(ReplicaId to)
+    {
+        var taken = new TablesTaken(to, _node.Term, _node.Log.MembershipAt(_snapshots[to] = Applied));
+        _host.RunAside(() =>
+        {
+            try
+            {
+                taken.Tables = _state.TakeTables();
+            }
+            catch (Exception error)
+            {
+                _log.Warning("Replica {0} gets its snapshot record by record, which is slower: {1}", to, error.Message);
+            }
+
+            // A loop that stops takes no more messages.
+            taken.Abandoned = _ending.Token.Register(() => taken.Tables?.Dispose());
+            _host.Post(taken);
+            return Task.CompletedTask;
+        });
+    }
+
+    private void OnTablesTaken(TablesTaken taken)
+    {
+        // The message of an earlier loop may reach this one.
+        if (!taken.Abandoned.Unregister())
+            return;
+
+        // The log may have been cut beyond the snapshot. Its members are then known only if they have not changed.
+        Membership oldest = _node.Log.MembershipAt(_node.Log.BaseIndex);
+        bool knowsMembers = !(taken.Tables?.Position.Index < _node.Log.BaseIndex)
+            || oldest.ToWire().Equals(taken.Members.ToWire());
+        if (_node.Role == RaftRole.Leader && _node.Term == taken.Term && knowsMembers)
+        {
+            SendSnapshot(BeginTransfer(taken.To, taken.Tables));
+            return;
+        }
+
+        _host.RunAside(() =>
+        {
+            taken.Tables?.Dispose();
+            return Task.CompletedTask;
+        });
+        OnSent(new RaftRequests.Sent(taken.To, 0, Delivered: false));
+    }
+
+    private void SendSnapshot(Outgoing transfer)
+    {
+        ReplicaId to = transfer.To;
         RaftMessage message = Stamped(new RaftMessage
         {
             Type = MessageType.MessageSnapshot,
@@ -62,16 +117,17 @@ internal sealed partial class ReplicaLoop
         _host.RunAside(() => SendSnapshotAsync(transfer, message));
     }
 
-    private Outgoing BeginTransfer(ReplicaId to)
+    private Outgoing BeginTransfer(ReplicaId to, ISnapshotSource? tables)
     {
-        ISnapshotSource snapshot = _state.TakeSnapshot();
+        ISnapshotSource snapshot = tables ?? _state.TakeSnapshot();
         (ulong index, ulong term) = snapshot.Position;
-        Membership members = Planted.Has(PlantedBug.SnapshotWithoutConfiguration) ? Membership.Empty : _node.Log.MembershipAt(index);
+        Membership members = Planted.Has(PlantedBug.SnapshotWithoutConfiguration) ? Membership.Empty
+            : _node.Log.MembershipAt(Math.Max(index, _node.Log.BaseIndex));
         _log.Info("Sending a snapshot at {1} to replica {0}, because the log no longer reaches back to it", to, snapshot.Position);
 
         // A replica leads a term in one life only, so the term and a count name the transfer.
-        if (_settings.KeepsMore())
-            snapshot = new ResumableSnapshot(snapshot, (_node.Term << 32) + ++_transfers);
+        if (tables is not null || _settings.KeepsMore())
+            snapshot = new ResumableSnapshot(snapshot, (_node.Term << 32) + ++_transfers) { HasTables = tables is not null };
         return new Outgoing(to, _node.Term, new SnapshotMeta { Index = index, Term = term, Configuration = members.ToWire() }, snapshot);
     }
 
@@ -163,6 +219,13 @@ internal sealed partial class ReplicaLoop
         }
 
         return needed;
+    }
+
+    private sealed record TablesTaken(ReplicaId To, ulong Term, Membership Members) : INoSerializationVerificationNeeded
+    {
+        public ISnapshotSource? Tables { get; set; }
+
+        public CancellationTokenRegistration Abandoned { get; set; }
     }
 
     private sealed record Outgoing(ReplicaId To, ulong Term, SnapshotMeta Meta, ISnapshotSource Source) : IDisposable

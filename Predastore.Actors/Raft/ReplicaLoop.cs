@@ -49,6 +49,7 @@ internal sealed partial class ReplicaLoop
         _windowFrom = Now;
         var writer = new RaftMessage { ClusterId = settings.ClusterId, From = settings.Self.ToWire() };
         _history = settings.History is { } history ? new RaftHistory(history, writer, settings.Time, log) : null;
+        group.History = _history;
         _cut = new CutTransfers<Outgoing>(settings.Time);
         RaftSettings core = settings.Core with { HasHistory = _history is not null, IsBulk = _state.IsBulk };
         _node = new RaftNode(settings.Self, settings.ClusterId, recovered, Applied, core, settings.Seed);
@@ -104,6 +105,7 @@ internal sealed partial class ReplicaLoop
             case SnapshotRequest request: OnSnapshotRequest(request); break;
             case RaftRequests.Offered offer: offer.Answer.TrySetResult(!IsOfClone(offer.Message)); break;
             case RaftRequests.Received received: OnReceived(received); break;
+            case TablesTaken taken: OnTablesTaken(taken); break;
             case RaftRequests.Sent sent: OnSent(sent); break;
             case Flushed flushed: OnFlushed(flushed); break;
             case HistoryAnswer answer: _node.HistoryRead(answer.Request, answer.Found); break;

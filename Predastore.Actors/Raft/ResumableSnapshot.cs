@@ -18,6 +18,9 @@ internal sealed class ResumableSnapshot(ISnapshotSource source, ulong id, int ke
 
     public ulong Id => id;
 
+    /// <summary>True if the source is one of <see cref="IStateMachine.TakeTables"/>.</summary>
+    public bool HasTables { get; init; }
+
     public LogPosition Position => source.Position;
 
     /// <summary>Bytes that the source has given so far.</summary>

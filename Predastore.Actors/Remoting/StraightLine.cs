@@ -10,17 +10,24 @@ namespace Predastore.Actors.Remoting;
 /// </summary>
 internal sealed class StraightLine
 {
+    /// <summary>A message whose first byte is at least this is a metadata request or its reply. The others are Raft's.</summary>
+    public const byte FirstRequestType = 0x40;
+
     [ThreadStatic]
     private static bool s_holding;
 
     private readonly ConcurrentDictionary<uint, ControlAssociation> _lines = new();
-    private volatile Action<uint, ReadOnlyMemory<byte>>? _receiver;
+    private volatile Action<uint, ReadOnlyMemory<byte>>? _receiver, _requests;
     private volatile Action? _lost;
+    private int _isFlushQueued;
 
     /// <summary>Says who takes messages, with the node that sent them as its certificate proves. What comes before is lost.</summary>
     /// <param name="receiver">Takes the messages.</param>
     /// <param name="lost">Hears that the connection to a node has ended.</param>
     public void Receive(Action<uint, ReadOnlyMemory<byte>> receiver, Action? lost = null) => (_receiver, _lost) = (receiver, lost);
+
+    /// <summary>As <see cref="Receive"/>, for metadata requests and their replies.</summary>
+    public void ReceiveRequests(Action<uint, ReadOnlyMemory<byte>> receiver) => _requests = receiver;
 
     /// <summary>Queues a message for a node until the next <see cref="Flush"/>; false if it must take another way.</summary>
     public bool TrySend(uint node, ByteString message) => _lines.TryGetValue(node, out ControlAssociation? line) && line.WriteStraight(message);
@@ -34,6 +41,17 @@ internal sealed class StraightLine
         if (s_holding) return;
         foreach (KeyValuePair<uint, ControlAssociation> line in _lines)
             line.Value.Flush();
+    }
+
+    /// <summary>Flushes behind the work that waits for the thread pool now, so that a busy node sends many messages at once.</summary>
+    public void FlushSoon()
+    {
+        if (Interlocked.Exchange(ref _isFlushQueued, 1) != 0) return;
+        ThreadPool.UnsafeQueueUserWorkItem(static line =>
+        {
+            Interlocked.Exchange(ref line._isFlushQueued, 0);
+            line.Flush();
+        }, this, preferLocal: false);
     }
 
     /// <summary>Puts off the flushes of this thread until the result is disposed, so that messages that came together are answered together.</summary>
@@ -67,7 +85,8 @@ internal sealed class StraightLine
         if (_lines.TryRemove(new KeyValuePair<uint, ControlAssociation>(association.Node, association))) _lost?.Invoke();
     }
 
-    internal void Deliver(uint node, ReadOnlyMemory<byte> message) => _receiver?.Invoke(node, message);
+    internal void Deliver(uint node, ReadOnlyMemory<byte> message)
+        => (message.Span is [>= FirstRequestType, ..] ? _requests : _receiver)?.Invoke(node, message);
 
     internal readonly struct Holding(StraightLine line) : IDisposable
     {

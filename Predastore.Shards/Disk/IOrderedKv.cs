@@ -57,7 +57,20 @@ public interface IOrderedKv : IDisposable
 
     /// <summary>A consistent view that later writes do not change. The caller disposes it soon: it pins space.</summary>
     IKvView View();
+
+    /// <summary>
+    /// Makes a directory that opens as a database with everything that was written so far. It shares the table files, so it is
+    /// quick. The caller deletes it. Null if this kind of database has no files.
+    /// </summary>
+    /// <param name="directory">It must not exist, and its parent must.</param>
+    /// <param name="markKey">The row that says where the checkpoint stands.</param>
+    KvCheckpoint? SaveCheckpoint(string directory, byte[] markKey) => null;
 }
+
+/// <summary>What a checkpoint holds.</summary>
+/// <param name="Tables">The names of its table files, each with the CRC-32C that it was written with, if that is known.</param>
+/// <param name="Mark">The value of the row that the caller has named.</param>
+public sealed record KvCheckpoint(IReadOnlyDictionary<string, uint?> Tables, byte[]? Mark);
 
 /// <summary>A consistent, immutable view of an <see cref="IOrderedKv"/>.</summary>
 public interface IKvView : IDisposable

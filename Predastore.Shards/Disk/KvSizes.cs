@@ -14,9 +14,9 @@ internal readonly record struct KvSizes(long CacheBytes, int Scale, int OpenFile
     private const int BytesPerCacheByte = 8;
     private const long BytesPerOpenFile = 16L << 20;
     private const long BytesPerScale = 2L << 30;
-    private const long BytesPerCompaction = 8L << 30;
-    private const int ScaleMax = 4;
-    private const int CompactionsMax = 4;
+    private const long BytesPerCompaction = 2L << 30;
+    private const int ScaleMax = 4, ScaleOfLargeHostMax = 8;
+    private const int CompactionsMax = 16;
 
     /// <summary>The sizes for a database that has a part of the budget.</summary>
     /// <param name="options">Its smallest sizes.</param>
@@ -28,7 +28,8 @@ internal readonly record struct KvSizes(long CacheBytes, int Scale, int OpenFile
     {
         // The cache saves more than larger tables do, so they get at most a quarter.
         var step = options.MemtableBytes * RocksKvFactory.MemtablesMax;
-        var steps = (int)Math.Min(Math.Min(bytes / BytesPerScale, ScaleMax - 1), memoryBytes / 4 / step);
+        var scaleMax = Math.Clamp(cores / 2, ScaleMax, ScaleOfLargeHostMax);
+        var steps = (int)Math.Min(Math.Min(bytes / BytesPerScale, scaleMax - 1), memoryBytes / 4 / step);
         var wantedFiles = (bytes / BytesPerOpenFile / OpenFilesMin + 1) * OpenFilesMin;
         return new KvSizes(
             options.BlockCacheBytes + Math.Clamp((bytes - SmallBytes) / BytesPerCacheByte, 0, memoryBytes - (steps * step)),

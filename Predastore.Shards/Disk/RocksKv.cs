@@ -125,6 +125,17 @@ public sealed class RocksKv : IOrderedKv
     }
 
     /// <inheritdoc/>
+    public KvCheckpoint? SaveCheckpoint(string directory, byte[] markKey)
+    {
+        // A checkpoint would flush too, but without room from the reserve.
+        Flush();
+        RocksCheckpoint.Save(this, directory);
+        using RocksReader saved = RocksReader.Open(directory, opensTables: false)
+            ?? throw new IOException($"{directory} has disappeared");
+        return new KvCheckpoint(saved.Tables(), saved.Get(markKey));
+    }
+
+    /// <inheritdoc/>
     public IKvView View()
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed) != 0, this);
@@ -157,7 +168,7 @@ public sealed class RocksKv : IOrderedKv
         }
         catch (RocksDbException e)
         {
-            throw RocksKvFactory.Typed("read", e);
+            throw CachedLookup.ErrorOf(e);
         }
         finally
         {

@@ -136,6 +136,6 @@ internal sealed class RocksKvCursor : IKvCursor
     private void ThrowIfFailed()
     {
         if (!_iterator.Valid && _iterator.Error() is { } error)
-            throw RocksKvFactory.Typed("read", error);
+            throw CachedLookup.ErrorOf(error);
     }
 }

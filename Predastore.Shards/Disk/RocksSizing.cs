@@ -38,8 +38,12 @@ internal sealed class RocksSizing(RocksDb db, OrderedKvOptions options, KvBudget
             Set(RocksApi.rocksdb_set_options, "write_buffer_size", MemtableBytes);
         if (next.OpenFiles != old.OpenFiles)
             Set(RocksApi.rocksdb_set_db_options, "max_open_files", next.OpenFiles);
-        if (next.Compactions != old.Compactions)
-            Set(RocksApi.rocksdb_set_db_options, "max_background_compactions", next.Compactions);
+        if (next.Compactions == old.Compactions)
+            return;
+        Set(RocksApi.rocksdb_set_db_options, "max_background_compactions", next.Compactions);
+
+        // Only one compaction of the first level runs at a time, and every write waits for it, so it is divided too.
+        Set(RocksApi.rocksdb_set_db_options, "max_subcompactions", (next.Compactions + 1) / 2);
     }
 
     /// <summary>The database is closed.</summary>

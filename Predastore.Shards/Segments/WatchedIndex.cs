@@ -58,7 +58,7 @@ internal sealed class WatchedIndex(IOrderedKv inner, DiskHealth? health) : IOrde
             _damage ??= e.Message;
         else if (!isRead)
             health?.NoteError(e, SegmentStore.IndexFolder);
-        else if (!CachedLookup.IsActive)
+        else
             health?.NoteIndexReadError(e);
         return false;
     }

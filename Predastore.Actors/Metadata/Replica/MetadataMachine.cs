@@ -15,7 +15,6 @@ public sealed class MetadataMachine : IStateMachine
 {
     private readonly string _root;
     private readonly IDisk _disk;
-    private readonly IOrderedKvFactory _databases;
     private readonly Quarantine _quarantine;
     private readonly StateDirectories _states;
     private readonly CurrentState _current = new();
@@ -31,7 +30,6 @@ public sealed class MetadataMachine : IStateMachine
         _states = new StateDirectories(root, disk, databases, _quarantine);
         _root = root;
         _disk = disk;
-        _databases = databases;
     }
 
     /// <summary>Called, from any thread, when rows cannot be read any more: the replica has to open the machine anew.</summary>
@@ -90,6 +88,7 @@ public sealed class MetadataMachine : IStateMachine
     {
         Close();
         _disk.CreateDirectory(_root);
+        _states.DeleteOutgoing();
         string name = StateDirectories.NameOf(folder);
         foreach (string other in _states.Others(name))
             SetAside(other, $"the journal does not name {PathOf(other)}", wasInUse: false);
@@ -205,25 +204,24 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     /// <inheritdoc/>
-    public ISnapshotSink ReceiveSnapshot(LogPosition position)
+    public ISnapshotSource? TakeTables()
     {
-        string name = _states.NextName();
-
-        // After a power loss an old database may exist under this name. Delete it, so that its rows do not mix with the new ones.
-        _databases.Delete(PathOf(name));
-        IOrderedKv database = OrDelete(name, () => OpenDatabase(name));
-        return new SnapshotSink(name, position, database, complete =>
+        StateLease lease = _current.Rent();
+        try
         {
-            if (complete) OrDelete(name, SyncRoot);
-            else Delete(name);
-        });
-
-        bool SyncRoot()
+            return _states.TakeTables(lease.Store, error => Report(lease, error));
+        }
+        finally
         {
-            _disk.SyncDirectory(_root);
-            return true;
+            lease.Return();
         }
     }
+
+    /// <inheritdoc/>
+    public ISnapshotSink ReceiveSnapshot(LogPosition position) => new SnapshotSink(new IncomingState(_states, position));
+
+    /// <inheritdoc/>
+    public ISnapshotSink ReceiveTables(LogPosition position) => new TableSink(_disk, new IncomingState(_states, position));
 
     /// <inheritdoc/>
     public void Install(string folder)
@@ -317,32 +315,12 @@ public sealed class MetadataMachine : IStateMachine
     }
 
     private StateLease Start(string name, Action<string, IKvView?>? precheck = null) => new(name,
-        new MetadataStore(OpenDatabase(name, precheck))
+        new MetadataStore(_states.Open(name, precheck))
         {
             OutboxChanged = () => OutboxChanged?.Invoke(),
             ComparisonBegan = _current.Pin,
             Listeners = Listeners,
         });
-
-    private IOrderedKv OpenDatabase(string name, Action<string, IKvView?>? precheck = null)
-    {
-        _disk.CreateDirectory(PathOf(name));
-        return _databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false) { Precheck = precheck });
-    }
-
-    // The leader sends again after a failure, and each try would leave another folder.
-    private T OrDelete<T>(string name, Func<T> step)
-    {
-        try
-        {
-            return step();
-        }
-        catch (IOException)
-        {
-            Delete(name);
-            throw;
-        }
-    }
 
     // Returns the state that was in use.
     private StateLease? Use(StateLease lease)

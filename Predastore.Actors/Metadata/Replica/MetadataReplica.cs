@@ -11,6 +11,8 @@ namespace Predastore.Actors.Metadata.Replica;
 /// </summary>
 public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, MetadataSpace? space = null) : IMetadata
 {
+    private readonly DiskQueue _coldReads = new("metadata read", MachineLimits.Current.QueryThreads, TimeProvider.System);
+
     /// <inheritdoc/>
     public MetadataNews? News => group.Status is { Readable: true, Leader: not null } ? machine.News : null;
 
@@ -68,13 +70,17 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
         try
         {
             WorkCounter.MetadataQueries.Add();
-            QueryResult result = machine.Answer(query, index);
+            QueryResult Answer() => machine.Answer(query, index);
+
+            // A thread of the pool must not wait for the disk. Most queries need none, and then no other thread either.
+            QueryResult result = CachedLookup.Try(Answer) ?? await _coldReads.RunAsync(Answer, cancel);
+
             // Each byte of new metadata also raises the floor by one.
             if (result.Rewind?.Findings is { } findings && space?.Budget is { Space.TotalBytes: > 0 } budget)
                 findings.RoomBytes = budget.Room(SpaceUse.Maintenance) / 2;
             return result;
         }
-        catch (Exception e) when (e is KvException || (e is InvalidOperationException && !group.Status.Readable))
+        catch (Exception e) when (e is KvException or DiskTimeoutException || (e is InvalidOperationException && !group.Status.Readable))
         {
             throw new StoreException(StoreFailure.Unavailable, "cannot read the metadata replica of this node", e);
         }

@@ -8,7 +8,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>Receives a snapshot into a new database (see <see cref="SnapshotFormat"/>). Holds one chunk in memory. One thread.</summary>
-internal sealed class SnapshotSink : ISnapshotSink
+internal sealed class SnapshotSink(IncomingState state) : ISnapshotSink
 {
     private enum Part
     {
@@ -19,10 +19,6 @@ internal sealed class SnapshotSink : ISnapshotSink
         Done,
     }
 
-    private readonly string _name;
-    private readonly LogPosition _position;
-    private readonly IOrderedKv _database;
-    private readonly Action<bool> _closed;
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly MemoryStream _part = new();
     private Part _expected = Part.Header;
@@ -31,20 +27,6 @@ internal sealed class SnapshotSink : ISnapshotSink
     private uint _crc;
     private ulong _rows;
     private byte[] _lastKey = [];
-    private bool _disposed;
-
-    /// <summary>Takes over the new database.</summary>
-    /// <param name="name">Name of its folder.</param>
-    /// <param name="position">Position the snapshot must have.</param>
-    /// <param name="database">Empty, without a write-ahead log.</param>
-    /// <param name="closed">Called once after the database is closed: with true if the folder is complete, else it is to be deleted.</param>
-    public SnapshotSink(string name, LogPosition position, IOrderedKv database, Action<bool> closed)
-    {
-        _name = name;
-        _position = position;
-        _database = database;
-        _closed = closed;
-    }
 
     /// <inheritdoc/>
     public void Write(ReadOnlySpan<byte> bytes)
@@ -62,35 +44,14 @@ internal sealed class SnapshotSink : ISnapshotSink
 
     /// <inheritdoc/>
     public string Complete()
-    {
-        if (_expected != Part.Done) throw new InvalidDataException("the snapshot is truncated");
-        (ulong index, ulong term) applied;
-        using (IKvView view = _database.View())
-        {
-            uint version = SchemaVersions.Of(view) ?? throw new InvalidDataException("the snapshot has no schema version");
-            if (version != _schema) throw new InvalidDataException(
-                $"the snapshot's records have schema {version}, its header says {_schema}");
-            applied = new MetadataReader(view).Applied();
-        }
-
-        if (applied != (_position.Index, _position.Term))
-            throw new InvalidDataException($"the snapshot is at {applied}, not at {_position}");
-        _database.Flush();
-        Close(complete: true);
-        return _name;
-    }
+        => _expected == Part.Done ? state.Complete(_schema) : throw new InvalidDataException("the snapshot is truncated");
 
     /// <inheritdoc/>
-    public void Dispose() => Close(complete: false);
-
-    private void Close(bool complete)
+    public void Dispose()
     {
-        if (_disposed) return;
-        _disposed = true;
         _hash.Dispose();
         _part.Dispose();
-        _database.Dispose();
-        _closed(complete);
+        state.Dispose();
     }
 
     private void Take(ReadOnlySpan<byte> part)
@@ -141,7 +102,7 @@ internal sealed class SnapshotSink : ISnapshotSink
         _schema = BinaryPrimitives.ReadUInt32BigEndian(header[8..]);
         SchemaVersions.Require(_schema, "the snapshot");
         var at = new LogPosition(BinaryPrimitives.ReadUInt64BigEndian(header[12..]), BinaryPrimitives.ReadUInt64BigEndian(header[20..]));
-        if (at != _position) throw new InvalidDataException($"the snapshot is at {at}, not at {_position}");
+        if (at != state.Position) throw new InvalidDataException($"the snapshot is at {at}, not at {state.Position}");
     }
 
     private void TakeRows(ReadOnlySpan<byte> payload)
@@ -166,6 +127,6 @@ internal sealed class SnapshotSink : ISnapshotSink
             payload = payload[(keyLength + valueLength)..];
         }
 
-        _database.Write(batch, sync: false);
+        state.Database.Write(batch, sync: false);
     }
 }

@@ -9,7 +9,9 @@ namespace Predastore.Actors.Metadata.Replica;
 /// <summary>The directories <c>state-N</c> of a replica, of which its journal names one.</summary>
 internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactory databases, Quarantine quarantine)
 {
-    private const string Prefix = "state-";
+    private const string Prefix = "state-", OutgoingPrefix = "outgoing-";
+
+    private int _outgoing;
 
     /// <summary>The directory that a journal means by a name, which is empty before the first snapshot.</summary>
     public static string NameOf(string folder) => folder.Length == 0 ? Prefix + "0" : folder;
@@ -61,6 +63,48 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
             return quarantine.Add([PathOf(name)], wasInUse ? "" : "unused");
         Delete(name);
         return null;
+    }
+
+    public IOrderedKv Open(string name, Action<string, IKvView?>? precheck = null)
+    {
+        disk.CreateDirectory(PathOf(name));
+        return databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false) { Precheck = precheck });
+    }
+
+    /// <summary>After a power loss an old database may exist under a new name. Its rows must not mix with the new ones.</summary>
+    public void CreateEmpty(string name)
+    {
+        databases.Delete(PathOf(name));
+        disk.CreateDirectory(PathOf(name));
+    }
+
+    /// <summary>Makes the names of the directories durable.</summary>
+    public void Sync() => disk.SyncDirectory(root);
+
+    /// <summary>Takes a checkpoint beside the states. Null if the rows have to be sent instead.</summary>
+    public TableSource? TakeTables(MetadataStore store, Action<KvException> damaged)
+    {
+        string path = PathOf(OutgoingPrefix + Interlocked.Increment(ref _outgoing).ToString(CultureInfo.InvariantCulture));
+        TableSource? source = null;
+        try
+        {
+            // Tables of earlier releases have checksums only in their blocks, which a copy does not verify.
+            if (store.SaveCheckpoint(path) is { } checkpoint && checkpoint.Tables.Values.All(written => written is not null))
+                source = new TableSource(disk, path, checkpoint, damaged);
+            return source;
+        }
+        finally
+        {
+            if (source is null && disk.Exists(path))
+                disk.DeleteDirectory(path);
+        }
+    }
+
+    /// <summary>Deletes the checkpoints that a crash has left. They keep replaced tables on the disk.</summary>
+    public void DeleteOutgoing()
+    {
+        foreach (string name in disk.List(root).Where(name => name.StartsWith(OutgoingPrefix, StringComparison.Ordinal)))
+            disk.DeleteDirectory(PathOf(name));
     }
 
     public void Delete(string name)

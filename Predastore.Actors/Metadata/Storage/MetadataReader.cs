@@ -18,13 +18,12 @@ public partial class MetadataReader(IKvView view)
     public virtual Counters Counters() => Row(KeySchema.Counters, Metadata.Counters.Parser) ?? new Counters();
 
     /// <summary>Log index and term that the rows stand at; zero in an empty database.</summary>
-    public (ulong Index, ulong Term) Applied()
-    {
-        byte[]? value = View.Get(KeySchema.Applied);
-        return value is null
-            ? (0, 0)
-            : (BinaryPrimitives.ReadUInt64BigEndian(value), BinaryPrimitives.ReadUInt64BigEndian(value.AsSpan(8)));
-    }
+    public (ulong Index, ulong Term) Applied() => AppliedOf(View.Get(KeySchema.Applied));
+
+    /// <summary>The same for the value of that row.</summary>
+    internal static (ulong Index, ulong Term) AppliedOf(byte[]? value) => value is null
+        ? (0, 0)
+        : (BinaryPrimitives.ReadUInt64BigEndian(value), BinaryPrimitives.ReadUInt64BigEndian(value.AsSpan(8)));
 
     /// <summary>The text that is stored under the name of a job; empty if there is none.</summary>
     public string JobCursor(string name) => System.Text.Encoding.UTF8.GetString(View.Get(KeySchema.JobCursor(name)) ?? []);

@@ -5,7 +5,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Raft.History;
 
 /// <summary>How much of its log a replica keeps on disk for replicas that are behind.</summary>
-/// <param name="BytesMax">Of all files; 0 keeps none.</param>
+/// <param name="BytesMax">Of all files, unless a snapshot needs more; 0 keeps none.</param>
 /// <param name="AgeMax">Older files are deleted, unless a replica that gets a snapshot needs them.</param>
 public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
 {
@@ -25,8 +25,13 @@ public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
 
     /// <summary>The bytes that a history may have, if it has <paramref name="heldBytes"/> on this disk now.</summary>
     public long Room(DiskSpace space, long heldBytes)
-    {
-        var withoutHistory = new SpaceBudget(space with { FreeBytes = space.FreeBytes + heldBytes });
-        return Math.Min(withoutHistory.Room(SpaceUse.RaftHistory), Math.Min(space.TotalBytes / 100 * DiskPercentMax, BytesMax));
-    }
+        => Math.Min(Without(space, heldBytes).Room(SpaceUse.RaftHistory), Math.Min(space.TotalBytes / 100 * DiskPercentMax, BytesMax));
+
+    /// <summary>
+    /// The same for the entries that follow a snapshot under way. Without them it would have to begin again, perhaps for ever. So
+    /// they may take all the space that nothing else has to give way for.
+    /// </summary>
+    public long RoomIfNeeded(DiskSpace space, long heldBytes) => BytesMax == 0 ? 0 : Without(space, heldBytes).Room(SpaceUse.Rewind);
+
+    private static SpaceBudget Without(DiskSpace space, long heldBytes) => new(space with { FreeBytes = space.FreeBytes + heldBytes });
 }

@@ -18,9 +18,11 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
 {
     private const string Unfinished = "new";
 
+    private static readonly TimeSpan HoldTime = TimeSpan.FromMinutes(5);
+
     private readonly IDisk _disk = settings.Disk;
     private readonly string _folder = Path.Combine(settings.ReplicaFolder, HistorySettings.FolderName);
-    private readonly Lock _lock = new();
+    private readonly Lock _lock = new(), _holdLock = new();
 
     // Oldest first; null until the folder was listed.
     private volatile ImmutableList<HistoryFile>? _files;
@@ -29,6 +31,9 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
 
     // Files that end here or earlier are of no use, because one of them is damaged.
     private ulong _damagedTo;
+
+    // The lowest indexes that were held in the current period of HoldTime, and in the one before.
+    private (long Period, ulong Current, ulong Previous) _held = (0, ulong.MaxValue, ulong.MaxValue);
 
     /// <summary>False if there is nothing that <see cref="Trim"/> could delete.</summary>
     public bool MayHaveFiles => _files is not { IsEmpty: true };
@@ -39,7 +44,10 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
     private ulong Newest => Files() is [.., var file] ? file.Last : 0;
 
     /// <summary>Adds entries, which follow one of the given term. It skips those that it has.</summary>
-    public void Append(ulong termBefore, IReadOnlyList<Entry> entries)
+    /// <param name="termBefore">That term.</param>
+    /// <param name="entries">Consecutive.</param>
+    /// <param name="needed">A replica that gets a snapshot needs the entries after this one.</param>
+    public void Append(ulong termBefore, IReadOnlyList<Entry> entries, ulong needed = ulong.MaxValue)
     {
         Try("write", () =>
         {
@@ -51,7 +59,7 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
 
             // Do not make the replica's folder again after it has vanished.
             if (fresh.Length > 0 && _disk.Exists(settings.ReplicaFolder)
-                && MakeRoom(fresh.Sum(entry => (long)entry.CalculateSize())))
+                && MakeRoom(fresh.Sum(entry => (long)entry.CalculateSize()), fresh[^1].Index, Hold(ulong.MaxValue, needed)))
                 Write(fresh.Length == entries.Count ? termBefore : entries[^(fresh.Length + 1)].Term, fresh);
         });
         _refused = _files is not [.., var newest] || newest.Last < entries[^1].Index;
@@ -60,11 +68,18 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
     /// <summary>Deletes the oldest files until the limits hold. Entries after <paramref name="needed"/> have no age.</summary>
     public void Trim(ulong needed) => Try("delete from", () =>
     {
+        needed = Hold(ulong.MaxValue, needed);
         long oldest = time.GetUtcNow().ToUnixTimeSeconds() - (long)settings.Limits.AgeMax.TotalSeconds;
         DeleteWhile(file => file.Last <= Volatile.Read(ref _damagedTo) || (file.WrittenSeconds < oldest && file.Last <= needed));
         if (MayHaveFiles)
-            MakeRoom(0);
+            MakeRoom(0, 0, needed);
     });
+
+    /// <summary>Treats the entries after an index as needed for some minutes. A reader that goes on calls this again.</summary>
+    public void Hold(ulong after) => Hold(after, ulong.MaxValue);
+
+    /// <summary>True if it ends at the given entry, and so will probably get the next ones too.</summary>
+    public bool Continues(ulong last) => Takes && _files is [.., var newest] && newest.Last >= last;
 
     /// <summary>Some entries after an index; null unless it has all of them up to <paramref name="last"/>.</summary>
     public OldEntries? Read(ulong after, ulong last)
@@ -115,11 +130,29 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
         }
     }
 
-    private bool MakeRoom(long bytes)
+    // Returns the lowest index that anybody needs.
+    private ulong Hold(ulong after, ulong needed)
     {
-        long held = Files().Sum(file => file.Bytes), room = settings.Limits.Room(_disk.Space(settings.ReplicaFolder), held);
-        DeleteWhile(file => (held -= file.Bytes) + file.Bytes + bytes > room);
-        return bytes <= room;
+        long period = time.GetElapsedTime(0).Ticks / HoldTime.Ticks;
+        lock (_holdLock)
+        {
+            if (period != _held.Period)
+                _held = (period, ulong.MaxValue, period == _held.Period + 1 ? _held.Current : ulong.MaxValue);
+            _held.Current = Math.Min(_held.Current, after);
+            return Math.Min(needed, Math.Min(_held.Current, _held.Previous));
+        }
+    }
+
+    private bool MakeRoom(long bytes, ulong last, ulong needed)
+    {
+        long held = Files().Sum(file => file.Bytes);
+        DiskSpace space = _disk.Space(settings.ReplicaFolder);
+        (long usual, long most) = (settings.Limits.Room(space, held), settings.Limits.RoomIfNeeded(space, held));
+        long RoomFor(ulong index) => index > needed ? most : usual;
+        DeleteWhile(file => (held -= file.Bytes) + file.Bytes + bytes > RoomFor(file.Last));
+        if (bytes > RoomFor(last) && last > needed && settings.Limits.BytesMax > 0)
+            Report("find room for", $"it needs more than {new SpaceBudget(space).Floor(SpaceUse.Rewind) >> 20} MiB of free space");
+        return bytes <= RoomFor(last);
     }
 
     private void DeleteWhile(Func<HistoryFile, bool> isDue)

@@ -90,6 +90,14 @@ internal sealed class MirroredState(MirrorSet set, MirrorPlace place, string nam
 
     public IKvView View() => new GuardedView(inner.View(), Failed);
 
+    public KvCheckpoint? SaveCheckpoint(string directory, byte[] markKey)
+    {
+        RequirePrimary();
+        KvCheckpoint? saved = null;
+        Calls.RunLong(() => saved = inner.SaveCheckpoint(place[set.Inside(directory)!], markKey));
+        return saved;
+    }
+
     /// <summary>Gives other places all that was written so far, and returns those that failed.</summary>
     /// <exception cref="KvException">The primary has failed.</exception>
     public List<(MirrorPlace Place, Exception Error)> CopyTo(MirrorPlace[] others, bool areMembers, CancellationToken cancel)

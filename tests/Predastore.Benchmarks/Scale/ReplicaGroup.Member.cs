@@ -94,6 +94,7 @@ internal sealed partial class ReplicaGroup
             return new RaftShellSettings(new(Node, 1), ByteString.CopyFrom(new byte[16]), first, Start, _machine, this, Node)
             {
                 History = new HistorySettings(disk, Folder, HistoryLimits.From(NodeConfiguration.Load(TimingProfile.Production))),
+                SendsTables = () => true,
                 KeepsMore = () => _machine.ClusterFeatureLevel == FeatureLevels.Max,
             };
         }

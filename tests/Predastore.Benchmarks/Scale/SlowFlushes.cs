@@ -35,6 +35,8 @@ internal sealed class SlowFlushes : IOrderedKvFactory
             rocks.Flush();
         }
 
+        public KvCheckpoint? SaveCheckpoint(string directory, byte[] markKey) => rocks.SaveCheckpoint(directory, markKey);
+
         public IKvView View() => rocks.View();
 
         public byte[]? Get(ReadOnlySpan<byte> key) => rocks.Get(key);

@@ -159,9 +159,9 @@ public sealed partial class RocksUpkeepSpecs : IDisposable
     [Theory]
     [InlineData(0L, 6_000L, 32L, 1, 256, 1)]
     [InlineData(512L, 6_000L, 32L, 1, 256, 1)]
-    [InlineData(16_000L, 6_000L, 1_968L, 4, 1_024, 2)]
-    [InlineData(530_000L, 64_000L, 63_936L, 4, 16_384, 4)]
-    [InlineData(530_000L, 256L, 224L, 3, 16_384, 4)]
+    [InlineData(16_000L, 6_000L, 1_968L, 8, 1_024, 8)]
+    [InlineData(530_000L, 64_000L, 63_808L, 8, 16_384, 8)]
+    [InlineData(530_000L, 256L, 224L, 3, 16_384, 8)]
     public void Sizes_should_follow_the_database_within_the_budget(
         long sizeMib, long memoryMib, long cacheMib, int scale, int files, int compactions)
     {

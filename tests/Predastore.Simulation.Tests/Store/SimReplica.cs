@@ -87,6 +87,7 @@ internal sealed class SimReplica : IObservedReplica, IReplicaHost, IRaftPeers
             {
                 BlockBytes = 1000,
             },
+            SendsTables = () => Machine.ClusterFeatureLevel >= Feature.TableSnapshots,
             KeepsMore = () => Machine.ClusterFeatureLevel >= Feature.RaftHistory,
         };
         _tickMs = (int)settings.TickInterval.TotalMilliseconds;
