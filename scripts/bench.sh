@@ -250,7 +250,8 @@ case $1 in
     ;;
   apply)
     use_old_state "$LAST_RELEASE" quick
-    dotnet "$BENCHMARKS" apply "${OLD_PROGRAM%/*}" "$WORK"
+    # Both versions get the young generation of a host with 16 cores. (The number is hexadecimal.)
+    DOTNET_GCgen0size=10000000 dotnet "$BENCHMARKS" apply "${OLD_PROGRAM%/*}" "$WORK"
     exit
     ;;
   policies)

@@ -367,4 +367,10 @@ public static class Feature
 
     /// <summary>A snapshot for another replica consists of the table files of the database.</summary>
     public const uint TableSnapshots = 6;
+
+    /// <summary>An unversioned object needs no pointer, disks share rows for their counts, and a new hash no search.</summary>
+    public const uint LeanRows = 6;
+
+    /// <summary>A node says in time that it accepts a shard, even if the commit has arrived already and is slow.</summary>
+    public const uint WholeShards = 6;
 }

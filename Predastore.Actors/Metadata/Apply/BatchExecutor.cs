@@ -13,8 +13,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <param name="listeners">Hear of the changes of objects.</param>
 internal sealed class BatchExecutor(ulong appliedIndex, uint levelMax, BucketListeners? listeners)
 {
-    private readonly RingHosts _hosts = new();
-    private readonly ParsedRows _parsed = new();
+    private readonly ApplierCaches _caches = new();
     private KvOverlay? _unwritten;
     private ulong _term;
 
@@ -44,7 +43,7 @@ internal sealed class BatchExecutor(ulong appliedIndex, uint levelMax, BucketLis
                     continue;
                 }
 
-                rows ??= new MetadataWriter(unwritten) { Listeners = listeners, Hosts = _hosts, Parsed = _parsed };
+                rows ??= new MetadataWriter(unwritten) { Listeners = listeners, Caches = _caches };
                 Command? command = prefetched is null ? CommandApplier.Parse(entry) : prefetched.Commands[at - first];
                 batch.Results[at] = CommandApplier.Apply(rows, command, entry.Index, levelMax);
                 (Index, _term) = (entry.Index, entry.Term);

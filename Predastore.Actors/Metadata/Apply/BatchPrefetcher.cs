@@ -14,7 +14,7 @@ internal sealed class BatchPrefetcher(uint levelMax)
     private static readonly int BatchBytesMax = MachineLimits.Current.Scaled(16 << 20, least: 1 << 20);
 
     // One for each prefetch that has run at the same time. They are never shared with the executor, because they may be wrong.
-    private readonly ConcurrentQueue<(RingHosts Hosts, ParsedRows Parsed)> _caches = [];
+    private readonly ConcurrentQueue<ApplierCaches> _caches = [];
 
     /// <summary>Throws what applying the commands has thrown. The executor may not meet the same failure.</summary>
     public void Prefetch(MetadataBatch batch, int slice, IKvView database)
@@ -22,8 +22,7 @@ internal sealed class BatchPrefetcher(uint levelMax)
         int first = batch.StartOf(slice);
         var commands = new Command?[batch.StartOf(slice + 1) - first];
         var read = new PrefetchedRows(database, BatchBytesMax / batch.Slices);
-        (RingHosts hosts, ParsedRows parsed) = _caches.TryDequeue(out (RingHosts, ParsedRows) cached) ? cached : (new(), new());
-        var rows = new MetadataWriter(read) { Hosts = hosts, Parsed = parsed };
+        var rows = new MetadataWriter(read) { Caches = _caches.TryDequeue(out ApplierCaches? used) ? used : new() };
         for (int at = 0; at < commands.Length; at++)
         {
             MetadataEntry entry = batch.Entries[first + at];
@@ -32,7 +31,7 @@ internal sealed class BatchPrefetcher(uint levelMax)
                 CommandApplier.Apply(rows, commands[at]?.Clone(), entry.Index, levelMax);
         }
 
-        _caches.Enqueue((hosts, parsed));
+        _caches.Enqueue(rows.Caches);
         batch.Put(slice, new(commands, read));
     }
 }

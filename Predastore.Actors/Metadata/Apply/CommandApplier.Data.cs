@@ -27,7 +27,10 @@ internal sealed partial class CommandApplier
 
         // The orphan rule rests on this: below low or in a closed session nothing is committed any more.
         if (data.WriteId != _command.WriteId && Sessions.Refusal(data.WriteId) is { } refusal) return refusal;
-        if (_rows.DataByHash(data.ObjectHash) is not null || _rows.GarbageByHash(data.ObjectHash) is not null)
+
+        // The hash follows from the write id, and a command is applied only once under its write id.
+        bool isFirstUse = data.WriteId != 0 && data.WriteId == _command.WriteId && _context.HasFeature(Feature.LeanRows);
+        if (!isFirstUse && (_rows.DataByHash(data.ObjectHash) is not null || _rows.GarbageByHash(data.ObjectHash) is not null))
             return Refuse(ResultCode.ResultInvalidArgument, "this object hash was committed before");
         return StalePlacement(data.Placement) ?? OutdatedRedundancy(data);
     }
@@ -39,7 +42,7 @@ internal sealed partial class CommandApplier
         if (_command.Fence is null || data.Epoch >= epoch || _rows.Ring(epoch) is not { ParityShards: > 0 } ring)
             return null;
         long[] hosts =
-            [.. data.Placement.Where((_, shard) => !data.Missing.Contains((uint)shard)).Select(id => _rows.Hosts.Of(_rows, id))];
+            [.. data.Placement.Where((_, shard) => !data.Missing.Contains((uint)shard)).Select(id => _rows.Caches.Hosts.Of(_rows, id))];
         bool hasSeveralHosts = ring.Members.DistinctBy(disk => (disk.Zone, disk.Host)).Skip(1).Any();
         int lost = hasSeveralHosts ? hosts.CountBy(host => host).Select(host => host.Value).DefaultIfEmpty().Max() : 1;
         return hosts.Length - lost < data.DataShards

@@ -45,7 +45,7 @@ internal sealed partial class CommandApplier
         for (int shard = 0; shard < hosts.Length; shard++)
         {
             if (!data.Missing.Contains((uint)shard) && heal?.Shards.Contains((uint)shard) != true)
-                hosts[good++] = _rows.Hosts.Of(_rows, data.Placement[shard]);
+                hosts[good++] = _rows.Caches.Hosts.Of(_rows, data.Placement[shard]);
         }
 
         var code = new Geometry((int)data.DataShards, (int)data.ParityShards);

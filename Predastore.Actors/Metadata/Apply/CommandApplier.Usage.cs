@@ -33,7 +33,9 @@ internal sealed partial class CommandApplier
             {
                 if (left-- <= 0)
                 {
-                    counters.UsageCounted = ByteString.CopyFrom(cursor.Key);
+                    // A sole version is compared with the mark by its position, which sorts before its key.
+                    bool isSole = table == KeySchema.VersionTable && cursor.Key.EndsWith(KeySchema.SoleSuffix);
+                    counters.UsageCounted = ByteString.CopyFrom(isSole ? cursor.Key[..^KeySchema.PositionBytes] : cursor.Key);
                     return Ok();
                 }
 

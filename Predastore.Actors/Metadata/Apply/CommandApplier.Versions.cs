@@ -153,11 +153,13 @@ internal sealed partial class CommandApplier
 
         // The null version is read only if it can lie behind a newer one.
         VersionRow? replaced = !row.IsNull ? null : newest is { IsNull: false } ? _rows.NullVersion(bucket.Id, row.Key) : newest;
-        InsertVersion(bucket, row, replaced, isNewKey: newest is null);
+        bool isFirst = newest is null || (bucket.Versioning == Versioning.Off && replaced == newest);
+        InsertVersion(bucket, row, replaced, isNewKey: newest is null, isFirst);
     }
 
     // For links, a null version that takes the place of another is one change, and no deletion.
-    private void InsertVersion(BucketRow bucket, VersionRow row, VersionRow? replaced = null, bool isNewKey = false)
+    private void InsertVersion(
+        BucketRow bucket, VersionRow row, VersionRow? replaced = null, bool isNewKey = false, bool isFirst = false)
     {
         if (replaced is not null)
         {
@@ -166,7 +168,7 @@ internal sealed partial class CommandApplier
         }
 
         _context.Rewind.OnVersionInserting(bucket, row, replaced, isNewKey);
-        _rows.PutVersion(row);
+        _rows.PutVersion(row, isFirst ? bucket : null);
         _rows.Counters().Versions++;
         CountVersion(bucket, row, 1);
         _migration.OnVersionInserted(bucket, row);

@@ -114,7 +114,8 @@ public sealed partial class MetadataQueries
         VersionRow? newest = _rows.Newest(bucketId, query.After);
         if (newest is not null && KeySchema.VersionAt(bucketId, query.After, newest.Position).AsSpan().SequenceCompareTo(at) <= 0)
             latestOf = KeySchema.Escape(query.After);
-        return [.. at, 0];
+        return newest is { IsNull: true } && _rows.SoleVersion(bucketId, query.After) is { } sole
+            && KeySchema.VersionAt(sole).AsSpan().SequenceCompareTo(at) <= 0 ? KeySchema.After(key) : [.. at, 0];
     }
 
     // Try one step first, which is enough if the key has one version. A seek skips any number of versions.

@@ -128,19 +128,27 @@ public sealed partial class MetadataQueries
     {
         (int limit, int compared) = (Limit(query.Limit, RowsMax), 0);
         byte[] prefix = KeySchema.Versions(result.Bucket.Id);
-        byte[] end = query.Until.IsEmpty ? KeySchema.After(prefix) : [.. prefix, .. query.Until.Span, 0];
+
+        // The other cluster compares positions, and a sole version is stored behind its position.
+        ReadOnlySpan<byte> lastKey = query.Until.Span[..Math.Max(0, query.Until.Length - KeySchema.PositionBytes)];
+        byte[] end = [.. prefix, .. lastKey, .. KeySchema.SoleSuffix, 0];
         using Shards.Disk.IKvCursor cursor = _view.CursorBefore(end);
         cursor.Seek([.. prefix, .. query.After.Span, 0]);
         for (int scanned = 0; cursor.Valid && cursor.Key.SequenceCompareTo(end) < 0; cursor.Next())
         {
+            VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
+            byte[] place = KeySchema.PlaceOf(row);
+            if (place.AsSpan().SequenceCompareTo(query.After.Span) <= 0)
+                continue;
+            if (!query.Until.IsEmpty && place.AsSpan().SequenceCompareTo(query.Until.Span) > 0)
+                break;
             if (compared == limit || result.Links.Versions.Count == limit * UncoveredPerRow || scanned++ == ComparisonScanMax)
             {
                 result.Truncated = true;
                 return;
             }
 
-            result.NextCursor = ByteString.CopyFrom(cursor.Key[prefix.Length..]);
-            VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
+            result.NextCursor = ByteString.CopyFrom(place);
             if (describe(row) is not { } described)
             {
                 result.Links.OwnVersions += query.Head is null ? 0u : 1;

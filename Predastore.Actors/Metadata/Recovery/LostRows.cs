@@ -51,7 +51,7 @@ internal static class LostRows
             broken.Add(ByteString.CopyFrom(key.AsSpan()[1..^sizeof(uint)]));
             return false;
         });
-        Filter(database, KeySchema.VersionTable, (rows, _, value) => Keeps(rows, VersionRow.Parser.ParseFrom(value)));
+        Filter(database, KeySchema.VersionTable, (rows, key, value) => Keeps(rows, key, VersionRow.Parser.ParseFrom(value)));
         if (count > NamedMax)
             lost.Add($"{count - NamedMax} more versions are lost.");
         return [.. lost, .. new SalvagedHistory(database).Reconcile(IsWhole)];
@@ -63,20 +63,35 @@ internal static class LostRows
             _ => true,
         };
 
-        bool Keeps(MetadataReader rows, VersionRow row)
+        bool Keeps(MetadataReader rows, byte[] key, VersionRow row)
         {
             bool isWhole = IsWhole(rows, row);
             if (!isWhole && ++count <= NamedMax)
                 lost.Add($"A version of {rows.Bucket(row.BucketId)?.Name ?? "(a lost bucket)"}/{row.Key} is lost.");
-            byte[] pointer = KeySchema.NullVersion(row.BucketId, row.Key);
-            if (isWhole && row.IsNull && database.Get(pointer) is null)
+            if (!isWhole || !row.IsNull)
+                return isWhole;
+            (byte[] pointer, byte[] position) = VersionRows.PointerTo(row)!.Value;
+            byte[]? pointed = database.Get(pointer);
+            if (!key.AsSpan().EndsWith(KeySchema.SoleSuffix))
             {
-                byte[] position = new byte[KeySchema.PositionBytes];
-                KeySchema.WritePosition(position, row.Position);
-                Put(pointer, position);
+                if (pointed is null)
+                    Put(pointer, position);
+                return true;
             }
 
-            return isWhole;
+            // Deleted rows may be back, so that a sole version has company. It then moves to its position.
+            if (rows.Page(KeySchema.VersionsOf(row.BucketId, row.Key), [], 2).Count == 1)
+            {
+                if (pointed is not null)
+                    database.Write(new KvBatch().Delete(pointer), sync: false);
+                return true;
+            }
+
+            if (database.Get(KeySchema.VersionAt(row)) is null)
+                Put(KeySchema.VersionAt(row), row.ToByteArray());
+            if (pointed is null || pointed.AsSpan().SequenceCompareTo(position) < 0)
+                Put(pointer, position);
+            return false;
         }
 
         void Put(byte[] key, byte[] value) => database.Write(new KvBatch().Put(key, value), sync: false);

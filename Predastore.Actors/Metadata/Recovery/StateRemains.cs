@@ -97,7 +97,7 @@ internal sealed class StateRemains : IDisposable
             ReadableRows.Read(sound!, gap, (key, older) =>
             {
                 // All objects depend on the rows of the cluster and of their bucket, so an older version is better than none.
-                byte[]? value = key[0] is < KeySchema.VersionTable or (>= KeySchema.RingTable and <= KeySchema.ReplicaTable)
+                byte[]? value = key[0] is < KeySchema.VersionTable or (>= KeySchema.RingTable and <= KeySchema.StorageUsesTable)
                     ? older
                     : null;
                 ReadableRows.Try(() => value = view.Get(key));

@@ -65,6 +65,15 @@ public static partial class KeySchema
         return OfKey(VersionTable, bucketId, key, inverted);
     }
 
+    /// <summary>Where a version sorts among those of its bucket. It is stored there unless it is a sole version.</summary>
+    public static byte[] VersionAt(VersionRow row) => VersionAt(row.BucketId, row.Key, row.Position);
+
+    /// <summary>Key of a null version that is the only version of its key. No version has this position.</summary>
+    public static byte[] SoleVersion(ulong bucketId, string key) => OfKey(VersionTable, bucketId, key, SoleSuffix);
+
+    /// <summary>Ends the key of a sole version, and sorts after all positions.</summary>
+    internal static ReadOnlySpan<byte> SoleSuffix => [255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255, 255];
+
     /// <summary>Key of the pointer to a key's null version.</summary>
     public static byte[] NullVersion(ulong bucketId, string key) => OfKey(NullVersionTable, bucketId, key, []);
 

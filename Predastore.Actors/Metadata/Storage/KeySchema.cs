@@ -23,6 +23,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 12 bucket 8                                       bucket usage     -> UsageRow
 /// 13 account                                        account usage    -> UsageRow
 /// 20 bucket 8, key*, position 12 inverted           version          -> VersionRow (newest of a key first)
+/// 20 bucket 8, key*, 12 times FF                    sole version     -> VersionRow (see VersionRows)
 /// 21 bucket 8, key*                                 null version     -> position 12
 /// 22 upload id 16                                   upload           -> UploadRow
 /// 23 bucket 8, key*, upload id 16                   open upload      -> created_ms 8
@@ -46,6 +47,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 51 storage id 4                                   storage          -> StorageRow
 /// 52 storage id 4                                   storage use      -> data rows that name it, 8 B
 /// 53 node 4, incarnation 8                          replica          -> ReplicaRow
+/// 54 storage id / 32, 4                             storage use      -> 8 B for each of 32 ids, which replace their rows in 52
 /// 60 kind 1, id                                     identity         -> IdentityRow
 /// 61 account, 00, kind 1, folded name               identity by name -> id, UTF-8
 /// 62 account                                        account changed  -> log index 8
@@ -123,6 +125,10 @@ public static partial class KeySchema
     internal const byte StorageTable = 0x51;
     internal const byte StorageUseTable = 0x52;
     internal const byte ReplicaTable = 0x53;
+    internal const byte StorageUsesTable = 0x54;
+
+    /// <summary>So many storage ids share a row of <see cref="StorageUses"/>.</summary>
+    internal const int StoragesPerRow = 32;
 
     /// <summary>The row that holds the version of the layout, which is the cluster's feature level.</summary>
     public static byte[] SchemaVersion { get; } = [MetaTable, 1];
@@ -228,6 +234,9 @@ public static partial class KeySchema
 
     /// <summary>Key of the number of data rows that name a storage id.</summary>
     public static byte[] StorageUse(uint id) => Number(StorageUseTable, id);
+
+    /// <summary>Key of the same for a storage id and its neighbours.</summary>
+    public static byte[] StorageUses(uint id) => Number(StorageUsesTable, id / StoragesPerRow);
 
     /// <summary>Key of a replica.</summary>
     public static byte[] Replica(uint node, ulong incarnation)

@@ -5,6 +5,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// <content>The rows of rewind.</content>
 public partial class MetadataReader
 {
+    private static readonly MessageParser<BriefData> BriefDataParser = BriefData.Parser.WithDiscardUnknownFields(true);
+
     /// <summary>Null if the bucket follows a default that is off, and has no history.</summary>
     internal RewindRow? Rewind(ulong bucketId) => Row(KeySchema.Rewind(bucketId), RewindRow.Parser);
 
@@ -23,7 +25,8 @@ public partial class MetadataReader
         : [held.Only.ToByteArray()];
 
     /// <param name="contentId">Of a data row or an upload.</param>
-    internal uint ReferencesTo(ByteString contentId) => Data(contentId)?.References ?? Upload(contentId)?.References ?? 0;
+    internal uint ReferencesTo(ByteString contentId)
+        => Row(KeySchema.Data(contentId.Span), BriefDataParser)?.References ?? Upload(contentId)?.References ?? 0;
 
     /// <summary>The size of a version if it has shards, and nothing else refers to them.</summary>
     internal long UnsharedBytes(VersionRow row)

@@ -60,13 +60,18 @@ public partial class MetadataReader(IKvView view)
 
     /// <summary>The version written at a position.</summary>
     public VersionRow? Version(ulong bucketId, string key, Position position) =>
-        Row(KeySchema.VersionAt(bucketId, key, position), VersionRow.Parser);
+        Row(KeySchema.VersionAt(bucketId, key, position), VersionRow.Parser)
+            ?? (SoleVersion(bucketId, key) is { } sole && sole.Position.Equals(position) ? sole : null);
+
+    /// <summary>The version of a key, if it is stored as a sole version; see <see cref="VersionRows"/>.</summary>
+    public VersionRow? SoleVersion(ulong bucketId, string key) =>
+        Row(KeySchema.SoleVersion(bucketId, key), VersionRow.Parser) is { IsNull: true } row ? row : null;
 
     /// <summary>The null version of a key.</summary>
     public VersionRow? NullVersion(ulong bucketId, string key) =>
-        View.Get(KeySchema.NullVersion(bucketId, key)) is { } pointer
-            ? Version(bucketId, key, KeySchema.ReadPosition(pointer))
-            : null;
+        SoleVersion(bucketId, key) ?? (View.Get(KeySchema.NullVersion(bucketId, key)) is { } pointer
+            ? Row(KeySchema.VersionAt(bucketId, key, KeySchema.ReadPosition(pointer)), VersionRow.Parser)
+            : null);
 
     /// <summary>A version by the id clients use; <paramref name="valid"/> is false if the text is no version id.</summary>
     public VersionRow? VersionById(BucketRow bucket, string key, string versionId, out bool valid)
@@ -130,8 +135,7 @@ public partial class MetadataReader(IKvView view)
     public List<StorageRow> Storages() => Rows([KeySchema.StorageTable], StorageRow.Parser);
 
     /// <summary>Number of data rows that name a storage id.</summary>
-    public virtual ulong StorageUse(uint id) =>
-        View.Get(KeySchema.StorageUse(id)) is { } value ? BinaryPrimitives.ReadUInt64BigEndian(value) : 0;
+    public virtual ulong StorageUse(uint id) => PlacementCounts.Read(View, id);
 
     /// <summary>A replica.</summary>
     public ReplicaRow? Replica(uint node, ulong incarnation) =>

@@ -14,7 +14,6 @@ internal sealed partial class MetadataWriter : MetadataReader
     private readonly KvOverlay _overlay;
     private readonly Counters _counters;
     private readonly PlacementCounts _placements;
-    private readonly Dictionary<uint, bool> _removedDisks = [];
     private ClusterRow? _cluster;
 
     public MetadataWriter(IKvView below)
@@ -35,11 +34,8 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Hear of the changes of objects; null for nobody.</summary>
     public BucketListeners? Listeners { get; init; }
 
-    /// <summary>Knows the hosts of the ring. It outlives the batch.</summary>
-    public RingHosts Hosts { get => field ??= new(); init; }
-
-    /// <summary>Serves <see cref="Peek"/>. It outlives the batch.</summary>
-    public ParsedRows Parsed { private get => field ??= new(); init; }
+    /// <summary>They outlive the batch.</summary>
+    public ApplierCaches Caches { get => field ??= new(); init; }
 
     /// <summary>True if an outbox was written.</summary>
     public bool ChangedOutbox { get; private set; }
@@ -67,7 +63,7 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     /// <summary>A row that most commands read. It is shared, so the caller must not change it.</summary>
     public T? Peek<T>(ReadOnlySpan<byte> key, MessageParser<T> parser)
-        where T : class, IMessage<T> => Parsed.Of(_overlay.Get(key), parser);
+        where T : class, IMessage<T> => Caches.Parsed.Of(_overlay.Get(key), parser);
 
     /// <summary>As <see cref="Peek"/> for a bucket.</summary>
     public BucketRow? PeekBucket(string name)
@@ -75,9 +71,9 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public bool IsRemoved(uint storageId)
     {
-        if (_removedDisks.TryGetValue(storageId, out bool isRemoved))
-            return isRemoved;
-        return _removedDisks[storageId] = Peek(KeySchema.Storage(storageId), StorageRow.Parser)?.State == StorageState.StorageRemoved;
+        if (!Caches.RemovedDisks.TryGetValue(storageId, out bool isRemoved))
+            isRemoved = Caches.RemovedDisks[storageId] = Storage(storageId)?.State == StorageState.StorageRemoved;
+        return isRemoved;
     }
 
     public override ulong StorageUse(uint id) => _placements.OfDisk(id) ?? base.StorageUse(id);
@@ -91,7 +87,7 @@ internal sealed partial class MetadataWriter : MetadataReader
         _overlay.Set(KeySchema.Applied, applied);
         Put(KeySchema.Counters, _counters);
         WriteUsage();
-        _placements.Write();
+        _placements.Write(SharedCluster?.FeatureLevel ?? 0);
         return _overlay.Seal(index);
     }
 
@@ -105,6 +101,8 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutCluster(ClusterRow row)
     {
+        // The format of the counts must not depend on where a batch ends.
+        _placements.Write(SharedCluster?.FeatureLevel ?? 0);
         Put(KeySchema.Cluster, row);
         (_cluster, RingEpoch) = (null, row.Epoch);
     }
@@ -121,22 +119,20 @@ internal sealed partial class MetadataWriter : MetadataReader
         Delete(KeySchema.BucketById(row.Id));
     }
 
-    public void PutVersion(VersionRow row)
+    /// <param name="row">A new or changed version.</param>
+    /// <param name="firstIn">Its bucket, if a client writes it and its key has no version.</param>
+    public void PutVersion(VersionRow row, BucketRow? firstIn = null)
     {
-        Put(KeySchema.VersionAt(row.BucketId, row.Key, row.Position), row);
+        if (firstIn is null) new VersionRows(this).Put(row);
+        else new VersionRows(this).PutFirst(firstIn, row);
         KmsDataMarks.Mark(this, row);
         NoteReference(row);
-        if (!row.IsNull && row.ForeignId.Length == 0) return;
-        byte[] pointer = new byte[KeySchema.PositionBytes];
-        KeySchema.WritePosition(pointer, row.Position);
-        PutRaw(PointerTo(row), pointer);
     }
 
     public void DeleteVersion(VersionRow row)
     {
-        Delete(KeySchema.VersionAt(row.BucketId, row.Key, row.Position));
+        new VersionRows(this).Delete(row);
         NoteReference(row);
-        if (row.IsNull || row.ForeignId.Length > 0) Delete(PointerTo(row));
     }
 
     public void PutUpload(UploadRow row) => Put(KeySchema.Upload(row.UploadId.Span), row);
@@ -160,7 +156,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutStorage(StorageRow row)
     {
         Put(KeySchema.Storage(row.Id), row);
-        _removedDisks.Remove(row.Id);
+        Caches.RemovedDisks.Remove(row.Id);
     }
 
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);
@@ -220,8 +216,4 @@ internal sealed partial class MetadataWriter : MetadataReader
         for (int shard = 0; shard < placement.Count; shard++)
             _placements.CountDisk(placement[shard], add);
     }
-
-    // Finds a version whose id is not its position.
-    private static byte[] PointerTo(VersionRow row)
-        => row.IsNull ? KeySchema.NullVersion(row.BucketId, row.Key) : KeySchema.ForeignId(row.BucketId, row.Key, row.ForeignId);
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Google.Protobuf;
+using Predastore.Shards.Disk;
 
 namespace Predastore.Actors.Metadata.Storage;
 
@@ -10,17 +11,25 @@ namespace Predastore.Actors.Metadata.Storage;
 /// </summary>
 internal sealed class PlacementCounts(KvOverlay rows)
 {
-    private readonly Dictionary<uint, ulong> _ofDisk = [];
+    private const int Group = KeySchema.StoragesPerRow;
+
+    private readonly Dictionary<uint, DiskGroup> _ofGroup = [];
     private readonly Dictionary<ByteString, ShapeRow> _ofShape = [];
 
-    /// <summary>Null unless this batch has changed the count.</summary>
-    public ulong? OfDisk(uint id) => _ofDisk.TryGetValue(id, out ulong count) ? count : null;
+    /// <summary>The stored number of data rows that name a storage id.</summary>
+    public static ulong Read(IKvView view, uint id) => view.Get(KeySchema.StorageUses(id)) is { } shared
+        ? CountAt(shared, id % Group)
+        : CountAt(view.Get(KeySchema.StorageUse(id)), 0);
+
+    /// <summary>Null unless this batch knows the count.</summary>
+    public ulong? OfDisk(uint id) => _ofGroup.GetValueOrDefault(id / Group)?.Counts[id % Group];
 
     public void CountDisk(uint id, bool add)
     {
-        ref ulong count = ref CollectionsMarshal.GetValueRefOrAddDefault(_ofDisk, id, out bool isKnown);
-        if (!isKnown && rows.Get(KeySchema.StorageUse(id)) is { } stored)
-            count = BinaryPrimitives.ReadUInt64BigEndian(stored);
+        ref DiskGroup? group = ref CollectionsMarshal.GetValueRefOrAddDefault(_ofGroup, id / Group, out _);
+        group ??= new DiskGroup(rows.Get(KeySchema.StorageUses(id)));
+        ref ulong? count = ref group.Counts[id % Group];
+        count ??= Stored(group, id);
         count = add ? count + 1 : count - 1;
     }
 
@@ -37,16 +46,64 @@ internal sealed class PlacementCounts(KvOverlay rows)
             row.Bytes = 0;
     }
 
-    public void Write()
+    /// <summary>Writes the changed counts in the format of a feature level, and forgets them.</summary>
+    public void Write(uint level)
     {
-        foreach ((uint id, ulong count) in _ofDisk)
+        foreach ((uint number, DiskGroup group) in _ofGroup)
         {
-            byte[] value = new byte[sizeof(ulong)];
-            BinaryPrimitives.WriteUInt64BigEndian(value, count);
-            rows.Set(KeySchema.StorageUse(id), value);
+            if (level >= Feature.LeanRows)
+                WriteShared(number * Group, group);
+            else
+                WriteEach(number * Group, group);
         }
 
         foreach ((ByteString shape, ShapeRow row) in _ofShape)
             rows.Set(KeySchema.Shape(shape.Span), row.Rows == 0 ? null : row.ToByteArray());
+        _ofGroup.Clear();
+        _ofShape.Clear();
+    }
+
+    // Zeros at the end of a row are left out.
+    private static ulong CountAt(byte[]? row, uint place)
+        => row?.Length > place * sizeof(ulong) ? BinaryPrimitives.ReadUInt64BigEndian(row.AsSpan((int)place * sizeof(ulong))) : 0;
+
+    private static byte[] BytesOf(ReadOnlySpan<ulong> counts)
+    {
+        byte[] row = new byte[counts.Length * sizeof(ulong)];
+        for (int place = 0; place < counts.Length; place++)
+            BinaryPrimitives.WriteUInt64BigEndian(row.AsSpan(place * sizeof(ulong)), counts[place]);
+        return row;
+    }
+
+    private ulong Stored(DiskGroup group, uint id)
+        => group.SharedRow is { } shared ? CountAt(shared, id % Group) : CountAt(rows.Get(KeySchema.StorageUse(id)), 0);
+
+    private void WriteEach(uint first, DiskGroup group)
+    {
+        for (uint place = 0; place < Group; place++)
+        {
+            if (group.Counts[place] is { } count)
+                rows.Set(KeySchema.StorageUse(first + place), BytesOf([count]));
+        }
+    }
+
+    private void WriteShared(uint first, DiskGroup group)
+    {
+        Span<ulong> counts = stackalloc ulong[Group];
+        for (uint place = 0; place < Group; place++)
+        {
+            counts[(int)place] = group.Counts[place] ?? Stored(group, first + place);
+            if (group.SharedRow is null && KeySchema.StorageUse(first + place) is var own && rows.Get(own) is not null)
+                rows.Set(own, null);
+        }
+
+        rows.Set(KeySchema.StorageUses(first), BytesOf(counts.TrimEnd(0UL)));
+    }
+
+    /// <summary>The disks that share a row from feature level 6. Until that row exists, each has its own.</summary>
+    private sealed record DiskGroup(byte[]? SharedRow)
+    {
+        /// <summary>Null where nothing has changed.</summary>
+        public ulong?[] Counts { get; } = new ulong?[Group];
     }
 }

@@ -32,6 +32,13 @@ public static class RowCensus
                     if (version.DataCase == VersionRow.DataOneofCase.DataId) Count(references, version.DataId);
                     if (version.DataCase == VersionRow.DataOneofCase.UploadId) Count(uploads, version.UploadId);
                     Assert.Equal(version.IsNull, version.Equals(reader.NullVersion(version.BucketId, version.Key)));
+                    if (cursor.Key.EndsWith(KeySchema.SoleSuffix))
+                    {
+                        Assert.Equal(version, reader.Newest(version.BucketId, version.Key));
+                        Assert.Null(view.Get(KeySchema.NullVersion(version.BucketId, version.Key)));
+                        Assert.True(version.IsNull, told);
+                    }
+
                     break;
                 case KeySchema.PastTable:
                     PastRow past = PastRow.Parser.ParseFrom(cursor.Value);

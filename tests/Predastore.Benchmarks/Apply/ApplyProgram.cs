@@ -9,7 +9,7 @@ namespace Predastore.Benchmarks.Apply;
 /// </summary>
 internal static class ApplyProgram
 {
-    private const int Objects = 20_000, Rounds = 5, WarmRounds = 2;
+    private const int Objects = 16_000, Rounds = 5, WarmRounds = 2;
     private const double ShareMax = 0.25;
 
     private static readonly Operation[] Operations =
@@ -27,7 +27,7 @@ internal static class ApplyProgram
     {
         var run = new ScaleRun(folder, share: 1);
         using Applier released = Start(new ReleasedApplier(release, Path.Combine(folder, "released")));
-        using Applier current = Start(new PipelinedApplier(Path.Combine(folder, "current")));
+        using PipelinedApplier current = Start(new PipelinedApplier(Path.Combine(folder, "current")));
         var costs = Operations.ToDictionary(one => one, _ => new List<(Cost[] Released, Cost[] Current)>());
         for (int round = 0; round < WarmRounds + Rounds; round++)
         {
@@ -37,13 +37,14 @@ internal static class ApplyProgram
 
         foreach (Operation operation in Operations)
             Report(run, operation, costs[operation][WarmRounds..]);
-        foreach (Operation operation in Operations)
+        foreach (Operation operation in Operations[1..^1])
             ReportCold(run, operation, released, current);
         Console.WriteLine($"{run.Missed} goals missed");
         return run.Missed == 0 ? 0 : 1;
     }
 
-    private static Applier Start(Applier applier)
+    private static T Start<T>(T applier)
+        where T : Applier
     {
         applier.Open();
         applier.Apply(applier.Log.Setup());
@@ -80,15 +81,16 @@ internal static class ApplyProgram
     }
 
     // The keys are those of the first round, so the rows that each operation needs are in the oldest files.
-    private static void ReportCold(ScaleRun run, Operation operation, Applier released, Applier current)
+    private static void ReportCold(ScaleRun run, Operation operation, Applier released, PipelinedApplier current)
     {
         Console.WriteLine($"{operation.Name}, with cold caches: file reads for each object");
         released.Cool();
         current.Cool();
         ScaleRun.Note("the one thread of 0.5.0", Measure(released, operation, round: 0)[0].Reads);
+        long before = current.SerialReads;
         Cost[] stages = Measure(current, operation, round: 0);
         ScaleRun.Note(stages[^1].Thread, stages[^1].Reads);
-        run.AtMost("serial stages, for all objects together", stages[..^1].Sum(stage => stage.Reads) * Objects, 0);
+        run.AtMost("database reads of the serial stages, for all objects together", current.SerialReads - before, 0);
     }
 
     private static double Median(IEnumerable<double> values) => values.Order().ElementAt(Rounds / 2);

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
 
 namespace Predastore.Benchmarks.Apply;
 
@@ -14,13 +15,17 @@ internal sealed class PipelinedApplier(string folder) : Applier(folder, FeatureL
     private readonly RocksKvFactory _databases = new();
     private readonly SemaphoreSlim _finished = new(0);
     private MetadataMachine _machine = null!;
+    private long _serialReads;
 
-    public override string[] SerialThreads => [ApplierThreads.Execute, ApplierThreads.Encode, ApplierThreads.Write];
+    /// <summary>How often a serial stage has asked the database. The kernel's count includes the garbage collector's files.</summary>
+    public long SerialReads => Interlocked.Read(ref _serialReads);
+
+    public override string[] SerialThreads { get; } = [ApplierThreads.Execute, ApplierThreads.Encode, ApplierThreads.Write];
 
     public override void Open() => (_machine = new MetadataMachine(Folder, new FileDisk(), this)).Open("");
 
     IOrderedKv IOrderedKvFactory.Open(string directory, OrderedKvOptions options)
-        => _databases.Open(directory, options with { MemtableBytes = MemtableBytes });
+        => new Watched(this, _databases.Open(directory, options with { MemtableBytes = MemtableBytes }));
 
     void IOrderedKvFactory.Delete(string directory) => _databases.Delete(directory);
 
@@ -54,4 +59,27 @@ internal sealed class PipelinedApplier(string folder) : Applier(folder, FeatureL
     protected override void Flush() => _machine.Flush();
 
     protected override void Close() => _machine.Dispose();
+
+    private T Count<T>(T read)
+    {
+        if (SerialThreads.Contains(Thread.CurrentThread.Name))
+            Interlocked.Increment(ref _serialReads);
+        return read;
+    }
+
+    private sealed class Watched(PipelinedApplier owner, IOrderedKv database) : KvWrapper(database)
+    {
+        public override IKvView View() => new WatchedView(owner, base.View());
+    }
+
+    private sealed class WatchedView(PipelinedApplier owner, IKvView view) : IKvView
+    {
+        public byte[]? Get(ReadOnlySpan<byte> key) => owner.Count(view.Get(key));
+
+        public IKvCursor Cursor() => owner.Count(view.Cursor());
+
+        public IKvCursor CursorBefore(byte[] end) => owner.Count(view.CursorBefore(end));
+
+        public void Dispose() => view.Dispose();
+    }
 }

@@ -16,7 +16,7 @@ internal sealed class StoppedReplicas : IMetadata, IDisposable
 {
     private readonly string[] _states;
     private readonly HotRowsKv _database;
-    private readonly RingHosts _hosts = new();
+    private readonly ApplierCaches _caches = new();
     private readonly Batches<byte[], CommandResult> _commands;
 
     public StoppedReplicas(RocksKvFactory databases, IEnumerable<string> folders)
@@ -63,7 +63,7 @@ internal sealed class StoppedReplicas : IMetadata, IDisposable
     private CommandResult[] Apply(byte[][] commands)
     {
         using IKvView view = _database.View();
-        var rows = new MetadataWriter(view) { Hosts = _hosts };
+        var rows = new MetadataWriter(view) { Caches = _caches };
         (ulong index, ulong term) = new MetadataReader(view).Applied();
         CommandResult[] results =
             [.. commands.Select(command => CommandApplier.Apply(rows, Command.Parser.ParseFrom(command), index, FeatureLevels.Max))];

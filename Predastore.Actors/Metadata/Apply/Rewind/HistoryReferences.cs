@@ -9,10 +9,11 @@ namespace Predastore.Actors.Metadata.Apply.Rewind;
 /// </summary>
 internal sealed class HistoryReferences(MetadataWriter rows)
 {
-    private readonly List<ByteString> _changed = [];
+    // With the history row that was added, if it is the only one and nothing else has changed. Most data is never shared.
+    private readonly OrderedDictionary<ByteString, (HeldRow Held, PastRow Only)?> _changed = [];
 
     /// <summary>Call it when the number of references to a data row or an upload changes.</summary>
-    public void OnChanged(ByteString contentId) => _changed.Add(contentId);
+    public void OnChanged(ByteString contentId) => _changed[contentId] = null;
 
     public void Add(PastRow row)
     {
@@ -24,7 +25,7 @@ internal sealed class HistoryReferences(MetadataWriter rows)
             PutHolder(row);
         held.Only = held.Rows++ == 0 ? ByteString.CopyFrom(KeySchema.Past(row)) : ByteString.Empty;
         rows.Put(KeySchema.Held(id), held);
-        OnChanged(id);
+        _changed[id] = held.Rows == 1 ? (held, row) : null;
     }
 
     public void Remove(PastRow row)
@@ -42,14 +43,14 @@ internal sealed class HistoryReferences(MetadataWriter rows)
     /// <param name="count">Adds the data to the history of its bucket, or with a sign of -1 takes it away.</param>
     public void Settle(Action<HeldRow, int> count)
     {
-        foreach (ByteString id in _changed.Distinct())
+        foreach ((ByteString id, (HeldRow Held, PastRow Only)? added) in _changed)
         {
-            if (rows.Held(id) is not { } held)
+            if ((added?.Held ?? rows.Held(id)) is not { } held)
                 continue;
             if (held.BucketId != 0)
                 count(held, -1);
             bool isOnlyHistory = held.Rows > 0 && rows.ReferencesTo(id) <= held.Rows;
-            PastRow? newest = isOnlyHistory ? rows.Past(rows.Holders(id, held, 1)[0]) : null;
+            PastRow? newest = isOnlyHistory ? added?.Only ?? rows.Past(rows.Holders(id, held, 1)[0]) : null;
             (held.BucketId, held.ByRestore) = (newest?.Version.BucketId ?? 0, newest?.ByRestore ?? false);
             held.SavedBytes = newest is null ? 0 : CompressionSaving.Of(rows, newest.Version);
             if (newest is not null)

@@ -47,11 +47,12 @@ internal sealed record BucketSnapshot(BucketRow Bucket, ulong Index, ulong Stamp
     public PastRow? ReadLive(IKvCursor cursor, string key)
     {
         byte[] prefix = KeySchema.VersionsOf(Bucket.Id, key);
-        SkipTo(cursor, KeySchema.VersionAt(Bucket.Id, key, Stamp.Written(StampMax, uint.MaxValue)));
+        byte[] top = KeySchema.VersionAt(Bucket.Id, key, Stamp.Written(StampMax, uint.MaxValue));
+        SkipTo(cursor, top);
         for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
         {
             VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
-            if (row.Since <= Index)
+            if (row.Since <= Index && (!row.IsNull || KeySchema.VersionAt(row).AsSpan().SequenceCompareTo(top) >= 0))
                 return new PastRow { Version = row };
         }
 

@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Mirror;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
@@ -193,7 +194,8 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         var answers = new TaskCompletionSource();
         Begin(replica);
 
-        Assert.Throws<KvException>(() => replica.Mirror.Apply(() => SpinWait.SpinUntil(() => answers.Task.IsCompleted, 60_000)));
+        Assert.Throws<KvException>(
+            () => replica.Mirror.Apply(ApplyStage.Write, () => SpinWait.SpinUntil(() => answers.Task.IsCompleted, 60_000)));
 
         Work(replica);
         replica.Keep();
