@@ -2,7 +2,6 @@ using Akka.Streams;
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Stores;
-using Predastore.Actors.Tracing;
 using Predastore.Shards;
 using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
@@ -157,11 +156,21 @@ internal sealed class ObjectUploader(
         using IDisposable? permits = await _admission.TakeShardsAsync(write.Cluster, write.Plan, cancel).ConfigureAwait(false);
         var timeouts = new ShardTimeouts(write.Plan, write.Cluster, usable, limits, cancel) { CheckLink = shards.CheckLink };
         long storedHint = first.IsLast ? first.PlainBytes : source.StoredSizeHint;
-        List<ShardTarget> targets = await OpenAsync(write, timeouts, storedHint, cancel).ConfigureAwait(false);
+        byte[][]? digests = first.IsLast ? encoder.Digests.Finish() : null;
+
+        // An object of one batch can be sent again, so its shards need not wait until enough disks have accepted theirs.
+        bool isAtOnce = first.IsLast && tries.IsFirstOfSeveral && first.Sealed(0).Length <= first.WriteBytesMax
+            && write.Cluster.FeatureLevel >= Feature.WholeShards;
+        var opener = new ShardOpener(shards, write, timeouts, usable, limits, cancel);
+        List<ShardTarget> targets = await (isAtOnce ? opener.StoreAsync(first, digests!) : opener.OpenAsync(storedHint))
+            .ConfigureAwait(false);
         try
         {
             if (!write.IsDurableOn(targets))
             {
+                if (isAtOnce)
+                    await write.Stage(shards, encoder.PlainBytes, digests!, targets, limits.Time).AbortAsync().ConfigureAwait(false);
+
                 // Make a new plan, because the disks that failed or are full are known now, and fewer shards may be possible.
                 tries.IsFull = write.MetFullDisk && !write.HasFailures;
                 throw (write.HasFailures || write.MetFullDisk) && !tries.IsLast
@@ -169,20 +178,21 @@ internal sealed class ObjectUploader(
                     : write.Refusal(targets.Count);
             }
 
-            // An object of one batch can be sent again, so keep that batch until the end.
-            if (first.IsLast)
-                first.Retain(1);
             bool mayReadBack = !first.IsLast && tries.MayReadBack;
             int needed = write.Plan.Geometry.K + (mayReadBack ? 0 : Math.Min(write.Plan.Geometry.M, 1));
             if (!first.IsLast || tries.IsLast)
                 timeouts.Needed = needed;
-            if (first.IsLast)
-                await SendOneAsync(first, targets).ConfigureAwait(false);
-            else
+            if (digests is null)
+            {
                 await UploadGraph.RunAsync(materializer(), first, encoder, targets, needed, cancel).ConfigureAwait(false);
+                digests = encoder.Digests.Finish();
+                await Task.WhenAll(targets.Select(target => target.CommitAsync(digests[target.Shard]))).ConfigureAwait(false);
+            }
+            else if (!isAtOnce)
+            {
+                await Task.WhenAll(targets.Select(target => target.StoreAsync(first, digests[target.Shard]))).ConfigureAwait(false);
+            }
 
-            byte[][] all = encoder.Digests.Finish();
-            await Task.WhenAll(targets.Select(target => target.CommitAsync(all[target.Shard]))).ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
             List<ShardTarget> committed = targets.FindAll(target => target.Committed);
             bool isDurable = write.IsDurableOn(committed);
@@ -190,73 +200,12 @@ internal sealed class ObjectUploader(
                 tries.Avoid(targets.Except(committed).Select(target => target.Request.StorageId));
             if (!isDurable && !(mayReadBack && committed.Count >= needed))
                 throw Lost(targets, first.IsLast && !tries.IsLast ? write.Unseal(first) : null, tries);
-            return write.Stage(shards, encoder.PlainBytes, all, targets, limits.Time);
+            return write.Stage(shards, encoder.PlainBytes, digests, targets, limits.Time);
         }
         finally
         {
             foreach (ShardTarget target in targets)
                 await target.DisposeAsync().ConfigureAwait(false);
-        }
-    }
-
-    private static async Task SendOneAsync(ShardBatch batch, List<ShardTarget> targets)
-    {
-        batch.Retain(targets.Count);
-        batch.Release();
-        await Task.WhenAll(targets.Select(async target =>
-        {
-            await ((Task)target.SendAsync(batch)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            target.EndStage(target.Failure is null);
-        })).ConfigureAwait(false);
-    }
-
-    // Opens every shard; one that is refused goes to a spare storage id, and is left out where there is none.
-    private async Task<List<ShardTarget>> OpenAsync(
-        UploadAttempt write, ShardTimeouts timeouts, long sizeHint, CancellationToken cancel)
-    {
-        Task<ShardTarget?>[] opening = [.. Enumerable.Range(0, write.Plan.Geometry.Total)
-            .Select(shard => OpenOneAsync(write, timeouts, shard, sizeHint, cancel))];
-        Task all = Task.WhenAll(opening);
-        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        List<ShardTarget> open = [.. opening.Where(task => task.IsCompletedSuccessfully)
-            .Select(task => task.Result).OfType<ShardTarget>()];
-        if (!all.IsCompletedSuccessfully)
-        {
-            foreach (ShardTarget target in open)
-                await target.DisposeAsync().ConfigureAwait(false);
-        }
-
-        await all.ConfigureAwait(false);
-        return open;
-    }
-
-    private async Task<ShardTarget?> OpenOneAsync(
-        UploadAttempt write, ShardTimeouts timeouts, int shard, long sizeHint, CancellationToken cancel)
-    {
-        long shardHint = sizeHint < 0 ? -1
-            : FragmentLayout.SealedBytes(new StripeLayout(sizeHint, write.Plan.Geometry).ShardBytes);
-        uint storageId = write.Plan.Placement[shard];
-        while (true)
-        {
-            PutShardRequest request = write.Request(shard, storageId, shardHint);
-            using Phase? phase = RequestTrace.Current?.TimeShard("shard open", storageId, request.Key);
-            using ShardTimeouts.Call limit = timeouts.Start(shard, storageId, limits.OpenMax);
-            try
-            {
-                IShardSink sink = await shards.BeginPutAsync(request, limit.Token).ConfigureAwait(false);
-                write.Place(shard, storageId);
-                return new ShardTarget(request, sink, shards, limits, timeouts, cancel);
-            }
-            catch (Exception error) when (!cancel.IsCancellationRequested)
-            {
-                if (error is OperationCanceledException)
-                    shards.Suspect(storageId);
-                timeouts.NoteFailure(shard);
-                write.Refused(storageId, error);
-                if (write.NextSpare(shard, usable) is not { } spare)
-                    return null;
-                storageId = spare;
-            }
         }
     }
 

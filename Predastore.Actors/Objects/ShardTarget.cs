@@ -38,6 +38,15 @@ internal sealed class ShardTarget(
     /// <summary>Sends this shard's part of a batch and gives one reference to the batch back when the I/O has ended.</summary>
     public Task SendAsync(ShardBatch batch) => _sending = SendCoreAsync(batch);
 
+    /// <summary>Sends the only batch and commits it. The caller keeps its reference to the batch. Does not throw.</summary>
+    public async Task StoreAsync(ShardBatch batch, byte[] digest)
+    {
+        batch.Retain(1);
+        await SendAsync(batch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        EndStage(Failure is null);
+        await CommitAsync(digest).ConfigureAwait(false);
+    }
+
     /// <summary>Says that the stage has ended; <paramref name="complete"/> if it sent everything.</summary>
     public void EndStage(bool complete)
     {

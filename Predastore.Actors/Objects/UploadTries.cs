@@ -15,6 +15,9 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>True if no attempt follows this one.</summary>
     public bool IsLast { get; private set; }
 
+    /// <summary>True if no disk has failed this upload yet, and it can be tried again.</summary>
+    public bool IsFirstOfSeveral => _count == 1 && !IsLast;
+
     /// <summary>True if a streamed body may end with only K shards, to be read back and written again.</summary>
     public bool MayReadBack { get; init; }
 

@@ -13,6 +13,13 @@ public interface IShardAccess
     ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, CancellationToken cancel);
 
     /// <summary>
+    /// The same for a shard that may be sent and committed at once, which saves a round trip. The caller still writes those bytes
+    /// to the sink, in one call, and commits. The shard may become durable even if it does not.
+    /// </summary>
+    ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, WholeShard? whole, CancellationToken cancel)
+        => BeginPutAsync(request, cancel);
+
+    /// <summary>
     /// Reads sealed bytes of a shard from an offset on; fills the destination or throws. Nothing is verified here.
     /// </summary>
     ValueTask ReadAsync(uint storageId, ShardKey shard, long offset, Memory<byte> destination, CancellationToken cancel);

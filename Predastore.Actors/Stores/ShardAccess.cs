@@ -70,7 +70,11 @@ public sealed class ShardAccess(
     }
 
     /// <inheritdoc/>
-    public async ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, CancellationToken cancel)
+    public ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, CancellationToken cancel)
+        => BeginPutAsync(request, whole: null, cancel);
+
+    /// <inheritdoc/>
+    public async ValueTask<IShardSink> BeginPutAsync(PutShardRequest request, WholeShard? whole, CancellationToken cancel)
     {
         if (IsLocal(request.StorageId))
         {
@@ -83,8 +87,11 @@ public sealed class ShardAccess(
             ShardUpload upload = await client.PutShardAsync(peer, request, cancel).ConfigureAwait(false);
             try
             {
-                await upload.WaitAcceptedAsync(cancel).ConfigureAwait(false);
-                return (IShardSink)new RemoteSink(this, request.StorageId, upload);
+                if (whole is { } shard)
+                    await upload.SendWholeAsync(shard, cancel).ConfigureAwait(false);
+                else
+                    await upload.WaitAcceptedAsync(cancel).ConfigureAwait(false);
+                return (IShardSink)new RemoteSink(this, request.StorageId, upload, isWhole: whole is not null);
             }
             catch
             {
@@ -317,13 +324,13 @@ public sealed class ShardAccess(
         public ValueTask DisposeAsync() => sink.DisposeAsync();
     }
 
-    private sealed class RemoteSink(ShardAccess owner, uint storageId, ShardUpload upload) : IShardSink
+    private sealed class RemoteSink(ShardAccess owner, uint storageId, ShardUpload upload, bool isWhole) : IShardSink
     {
         public async ValueTask WriteAsync(ReadOnlyMemory<byte> sealedBytes, CancellationToken cancel)
         {
             try
             {
-                await upload.WriteAsync(sealedBytes, cancel).ConfigureAwait(false);
+                await (isWhole ? upload.WaitSentAsync(cancel) : upload.WriteAsync(sealedBytes, cancel)).ConfigureAwait(false);
                 owner.NoteTransfer(storageId, upload.Written - BufferedBytesMax);
             }
             catch (Exception error)
@@ -338,7 +345,7 @@ public sealed class ShardAccess(
                 throw new ShardException(ShardError.Mismatch, $"{upload.Written} bytes were written, not {length}");
             try
             {
-                await upload.CommitAsync(digest, cancel).ConfigureAwait(false);
+                await (isWhole ? new(upload.WaitCommittedAsync(cancel)) : upload.CommitAsync(digest, cancel)).ConfigureAwait(false);
                 owner.NoteTransfer(storageId, length);
             }
             catch (Exception error)

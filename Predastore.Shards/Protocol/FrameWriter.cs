@@ -26,6 +26,9 @@ internal sealed class FrameWriter(ITransportStream stream) : IDisposable
     /// <summary>True once the last frame has been written.</summary>
     public bool Ended { get; private set; }
 
+    /// <summary>True if frames wait for a flush.</summary>
+    public bool HasPending => _pending > 0;
+
     /// <summary>Writes a frame. With <paramref name="last"/> everything leaves and this direction is ended.</summary>
     public async ValueTask WriteAsync(FrameType type, ReadOnlyMemory<byte> body, bool last, CancellationToken cancel)
     {

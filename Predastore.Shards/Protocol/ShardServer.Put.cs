@@ -2,6 +2,9 @@ namespace Predastore.Shards.Protocol;
 
 public sealed partial class ShardServer
 {
+    // Well below the time that an upload gives a disk to accept its shard.
+    private static readonly TimeSpan AcceptedDelayMax = TimeSpan.FromMilliseconds(100);
+
     private int _puts;
 
     private async Task PutAsync(ServerExchange exchange, FrameHeader header, CancellationToken cancel)
@@ -33,7 +36,7 @@ public sealed partial class ShardServer
     }
 
     // Data frames until the peer commits (true, and the shard is durable) or aborts (false).
-    private static async Task<bool> TakeAsync(ServerExchange exchange, IShardSink sink, CancellationToken cancel)
+    private async Task<bool> TakeAsync(ServerExchange exchange, IShardSink sink, CancellationToken cancel)
     {
         long received = 0;
         while (true)
@@ -46,14 +49,14 @@ public sealed partial class ShardServer
             {
                 case FrameType.Data when !header.Last:
                     received += header.Length;
-                    await TakeDataAsync(exchange, sink, cancel).ConfigureAwait(false);
+                    await AwaitAsync(exchange, TakeDataAsync(exchange, sink, cancel), cancel).ConfigureAwait(false);
                     break;
                 case FrameType.Commit when header.Last:
                     (long length, UInt128 digest) =
                         Wire.DecodeCommit(await ControlAsync(exchange, header, last: true, cancel).ConfigureAwait(false));
                     if (length != received)
                         throw new ShardException(ShardError.Mismatch, $"{received} bytes arrived, but the commit names {length}");
-                    await sink.CommitAsync(length, digest, cancel).ConfigureAwait(false);
+                    await AwaitAsync(exchange, sink.CommitAsync(length, digest, cancel), cancel).ConfigureAwait(false);
                     return true;
                 case FrameType.Abort when header.Last:
                     await exchange.Reader.EndEmptyAsync(header.Type, cancel).ConfigureAwait(false);
@@ -61,6 +64,28 @@ public sealed partial class ShardServer
                 default:
                     throw exchange.Reader.Unexpected(header.Type);
             }
+        }
+    }
+
+    // Sends an Accepted that is still held back if the work is slow. Otherwise a busy disk would look like a silent one.
+    private async ValueTask AwaitAsync(ServerExchange exchange, ValueTask work, CancellationToken cancel)
+    {
+        if (work.IsCompleted || !exchange.Writer.HasPending)
+        {
+            await work.ConfigureAwait(false);
+            return;
+        }
+
+        Task working = work.AsTask();
+        try
+        {
+            await working.WaitAsync(AcceptedDelayMax, _options.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!working.IsCompleted)
+                await exchange.Writer.FlushAsync(cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            await working.ConfigureAwait(false);
         }
     }
 

@@ -18,6 +18,7 @@ public sealed class ShardUpload : IAsyncDisposable
     private readonly Lock _lock = new();
     private ITimer? _keepAliveTimer;
     private Task _keepAlive = Task.CompletedTask;
+    private Task _whole = Task.CompletedTask;
     private bool _isWriting;
     private bool _disposed;
 
@@ -72,10 +73,44 @@ public sealed class ShardUpload : IAsyncDisposable
     /// <exception cref="IOException">The peer is gone or stalled; the outcome is unknown.</exception>
     public async ValueTask CommitAsync(UInt128 digest, CancellationToken cancel = default)
     {
-        await WriteFrameAsync(FrameType.Commit, Wire.EncodeCommit(Written, digest), last: true, cancel).ConfigureAwait(false);
+        await WriteCommitAsync(digest, cancel).ConfigureAwait(false);
         _exchange.Stream.AllowSilence(null);
-        await _answers.WaitAsync(cancel).ConfigureAwait(false);
+        await WaitCommittedAsync(cancel).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Sends a whole shard with its commit, so that the peer can answer once. It returns when the peer has taken the shard on.
+    /// <see cref="WaitSentAsync"/> and <see cref="WaitCommittedAsync"/> follow.
+    /// </summary>
+    /// <exception cref="ShardException">The peer has refused the shard.</exception>
+    /// <exception cref="IOException">The peer is gone or stalled; the outcome is unknown.</exception>
+    public Task SendWholeAsync(WholeShard shard, CancellationToken cancel = default)
+    {
+        _whole = SendAsync();
+        return _accepted.Task.WaitAsync(cancel);
+
+        async Task SendAsync()
+        {
+            await WriteAsync(shard.SealedBytes, CancellationToken.None).ConfigureAwait(false);
+            await WriteCommitAsync(shard.Digest, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits until a whole shard has left. Its bytes are the caller's again on return, also after an exception.</summary>
+    public async ValueTask WaitSentAsync(CancellationToken cancel = default)
+    {
+        try
+        {
+            await _whole.WaitAsync(cancel).ConfigureAwait(false);
+        }
+        finally
+        {
+            await StopSendingAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Waits for the answer to the commit; see <see cref="CommitAsync"/>.</summary>
+    public Task WaitCommittedAsync(CancellationToken cancel = default) => _answers.WaitAsync(cancel);
 
     /// <summary>Ends the upload; uncommitted, it is aborted at the peer.</summary>
     public async ValueTask DisposeAsync()
@@ -83,6 +118,7 @@ public sealed class ShardUpload : IAsyncDisposable
         if (_disposed) return;
         _disposed = true;
         _keepAliveTimer?.Dispose();
+        await StopSendingAsync().ConfigureAwait(false);
         if (TakeWriter() is { IsCompleted: false } keepAlive)
         {
             _exchange.Stream.Abort();
@@ -97,6 +133,15 @@ public sealed class ShardUpload : IAsyncDisposable
         await _exchange.DisposeAsync().ConfigureAwait(false);
         // Observe the exception here, because nobody may be waiting for this task any more.
         _ = _accepted.Task.Exception;
+    }
+
+    private ValueTask WriteCommitAsync(UInt128 digest, CancellationToken cancel)
+        => WriteFrameAsync(FrameType.Commit, Wire.EncodeCommit(Written, digest), last: true, cancel);
+
+    private async ValueTask StopSendingAsync()
+    {
+        if (!_whole.IsCompleted) _exchange.Stream.Abort();
+        await _whole.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     // Tell the peer, so that it frees the space at once and the connection can be used again.
