@@ -43,7 +43,9 @@ internal sealed partial class CommandApplier
                 bucket = bucket?.Id == bucketId ? bucket : _rows.Bucket(bucketId)!;
                 if (table == KeySchema.VersionTable)
                 {
-                    AddUsage(bucket, UsageOf(VersionRow.Parser.ParseFrom(cursor.Value)), 1);
+                    VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);
+                    if (!IsBelowMark(KeySchema.VersionAt(row)))
+                        AddUsage(bucket, UsageOf(row), 1);
                     continue;
                 }
 

@@ -27,8 +27,8 @@ internal readonly struct VersionRows(MetadataWriter rows)
     /// <param name="row">Written by a client.</param>
     public void PutFirst(BucketRow bucket, VersionRow row)
     {
-        // A count of the usage that is under way compares positions with keys, and a migration adds older versions.
-        if (HasSoleVersions && bucket is { Versioning: Versioning.Off, Move: null } && rows.Counters().IsAllCounted)
+        // A migration adds older versions.
+        if (HasSoleVersions && bucket is { Versioning: Versioning.Off, Move: null })
             rows.Put(KeySchema.SoleVersion(row.BucketId, row.Key), row);
         else
             PutAtPosition(row);

@@ -54,6 +54,8 @@ public sealed class NonceSafetySpecs
         await ((ObjectStore)fixture.Store).ReplaceDataAsync(bucket, row, new MemoryStream(Body), default);
         Assert.NotEqual(row.StoredSize, (await SettleAsync(fixture)).StoredSize);
 
+        // The first attempt of the upload reached two disks, with a key that was never stored.
+        _keys.Add(Assert.Single(_fragments.Select(one => one.Shard.ObjectHash).Except(_keys.Keys)), "first attempt");
         var byNonce = _fragments.ToLookup(one => (_keys[one.Shard.ObjectHash], one.Shard.ShardIndex, one.Offset));
         Assert.Contains(byNonce, writes => writes.Count() > 1);
         Assert.All(byNonce, writes => Assert.Single(writes.DistinctBy(one => one.Ciphertext)));

@@ -16,6 +16,7 @@ public class KeySchemaSpecs
         { Hex(KeySchema.Bucket("ab")), "106162" },
         { Hex(KeySchema.VersionAt(7, "a\0b", new Position { Index = 1, Place = 2 })),
             "20" + "0000000000000007" + "6100ff62" + "0001" + "fffffffffffffffe" + "fffffffd" },
+        { Hex(KeySchema.SoleVersion(7, "a")), "20" + "0000000000000007" + "61" + "0001" + "ffffffffffffffffffffffff" },
         { Hex(KeySchema.NullVersion(7, "a")), "21" + "0000000000000007" + "61" + "0001" },
         { Hex(KeySchema.Upload(s_upload)), "22a0a1a2a3a4a5a6a7a8a9aaabacadaeaf" },
         { Hex(KeySchema.OpenUpload(7, "a", s_upload)), "23" + "0000000000000007" + "61" + "0001" + "a0a1a2a3a4a5a6a7a8a9aaabacadaeaf" },
@@ -32,6 +33,7 @@ public class KeySchemaSpecs
         { Hex(KeySchema.Storage(2)), "5100000002" },
         { Hex(KeySchema.StorageUse(2)), "5200000002" },
         { Hex(KeySchema.Replica(1, 2)), "53000000010000000000000002" },
+        { Hex(KeySchema.StorageUses(65)), "5400000002" },
     };
 
     [Theory]

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Replica;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -23,6 +24,31 @@ public sealed class MetadataReplicaSpecs : IDisposable
         StoreException error = await Assert.ThrowsAsync<StoreException>(() => replica.QueryAsync(
             new Query { GetCluster = new GetCluster() }, TimeSpan.FromSeconds(5), CancellationToken.None));
         Assert.Equal(StoreFailure.Unavailable, error.Failure);
+    }
+
+    [Fact]
+    public async Task Query_that_needs_the_disk_should_get_the_same_answer_and_blame_no_disk()
+    {
+        using var folder = new TemporaryFolder();
+        using var machine = new MetadataMachine(folder.Path, new FileDisk(), new RocksKvFactory());
+        using var bench = new Bench();
+        BucketRow bucket = bench.Bucket();
+        for (int key = 0; key < 500; key++)
+            bench.Put(bucket, $"key {key}");
+        machine.Open("");
+        machine.Apply([.. bench.Log.Select(entry => new CommittedEntry(new LogPosition(entry.Index, 1), true, entry.Data))]);
+        machine.Flush();
+        machine.Open("");
+        machine.Damaged += Assert.Fail;
+        var query = new Query { ListVersions = new ListVersions { Bucket = "b", AllVersions = true, Limit = 1000 } };
+        Assert.Null(CachedLookup.Try(() => machine.Answer(query, bench.Index)));
+
+        QueryResult answer = await new MetadataReplica(new FixedGroup(bench.Index), machine)
+            .QueryAsync(query, TimeSpan.FromSeconds(5), CancellationToken.None);
+
+        Assert.NotEmpty(answer.Entries);
+        Assert.Equal(bench.Ask(query).Entries, answer.Entries);
+        Assert.Equal(answer.Entries, CachedLookup.Try(() => machine.Answer(query, bench.Index))?.Entries);
     }
 
     [Fact]

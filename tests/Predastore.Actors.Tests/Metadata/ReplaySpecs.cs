@@ -19,6 +19,7 @@ public class ReplaySpecs
     {
         var random = new Random(seed);
         using var bench = new Bench();
+        bench.RaiseTo(seed % 2 == 0 ? FeatureLevels.Max : 1);
         RandomLog.Run(bench, random, 150);
         RowCensus.Check(bench.Store, $"seed {seed}");
         byte[] expected = GoldenLog.HashOf(bench.Store);

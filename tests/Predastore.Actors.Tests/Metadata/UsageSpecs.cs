@@ -15,7 +15,7 @@ public sealed class UsageSpecs : BenchSpecs
     public void Count_between_writes_should_be_exact_and_the_same_in_any_batches(int seed)
     {
         var random = new Random(seed);
-        _bench.Execute(Raise.Clone());
+        _bench.RaiseTo(seed % 2 == 0 ? Feature.LeanRows : 2);
         RandomLog.Run(_bench, random, 400);
 
         // Steps of the count take the place of reports, so all positions stay.
@@ -30,6 +30,24 @@ public sealed class UsageSpecs : BenchSpecs
 
         Assert.Equal(GoldenLog.HashOf(single), GoldenLog.HashOf(batched));
         FinishAndCheck(single);
+    }
+
+    [Fact]
+    public void Sole_version_should_be_counted_once_if_it_is_written_at_the_mark()
+    {
+        BucketRow bucket = _bench.Bucket();
+        foreach (string key in (string[])["a", "b", "c", "d"])
+            _bench.Put(bucket, key);
+        _bench.RaiseTo(Feature.LeanRows);
+        _bench.Put(bucket, "c");
+
+        // The mark is at the position of b, and later at the sole version of c.
+        _bench.Execute(Step(1));
+        _bench.Put(bucket, "b");
+        _bench.Execute(Step(1));
+        _bench.Delete("b", "c");
+
+        FinishAndCheck(_bench.Store);
     }
 
     [Theory]

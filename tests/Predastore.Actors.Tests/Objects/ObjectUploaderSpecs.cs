@@ -170,6 +170,20 @@ public sealed class ObjectUploaderSpecs
     }
 
     [Fact]
+    public async Task Small_upload_that_too_few_disks_accept_should_leave_no_shard()
+    {
+        await using var fixture = new StreamFixture(2, 1, 3);
+        fixture.Shards.Full[2] = fixture.Shards.Full[3] = true;
+        int writes = 0;
+        fixture.Shards.OnWrite = (_, _) => Task.FromResult(Interlocked.Increment(ref writes));
+
+        await Assert.ThrowsAsync<StoreException>(() => fixture.UploadAsync(Noise.Bytes(50_000, 1)));
+
+        Assert.Equal(1, writes);
+        Assert.Empty(fixture.Shards.Keys);
+    }
+
+    [Fact]
     public async Task Buffered_object_should_avoid_the_disks_that_failed_it()
     {
         await using var fixture = new StreamFixture(2, 1, 4);

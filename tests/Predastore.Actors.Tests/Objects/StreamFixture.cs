@@ -20,7 +20,7 @@ internal sealed class StreamFixture : IAsyncDisposable
 
     private readonly ActorSystem _system = ActorSystem.Create("streams");
 
-    public StreamFixture(int k, int m, int storages, UploadLimits? limits = null, int disksPerHost = 1, uint level = 1)
+    public StreamFixture(int k, int m, int storages, UploadLimits? limits = null, int disksPerHost = 1, uint level = FeatureLevels.Max)
     {
         Keys = new KeyCache(new MasterKeys(new MasterKey(Enumerable.Range(0, 32).Select(i => (byte)i).ToArray())));
         Bucket = new BucketRow { Name = "bucket", Id = 7 };

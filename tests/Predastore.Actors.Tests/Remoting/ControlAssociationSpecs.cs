@@ -4,7 +4,10 @@ using System.Net;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using Predastore.Actors.Client;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Remoting;
+using Predastore.Actors.Tests.Client;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Shards.Transport;
 using Predastore.Testing;
@@ -95,6 +98,35 @@ public sealed class ControlAssociationSpecs : IAsyncLifetime
 
         Assert.True(line.TrySend(near.Node, Message(20, 2)));
         await EndAsync(near, far);
+    }
+
+    [Fact]
+    public async Task Metadata_requests_should_get_their_own_replies_past_Akka()
+    {
+        StraightLine nearLine = new(), farLine = new();
+        var replica = new ScriptedMetadata
+        {
+            OnQuery = query => Task.FromResult(new QueryResult { NextAfter = new('k', (int)query.ListVersions.Limit) }),
+        };
+        StraightRequests gateway = new(nearLine, endpoint: null), server = new(farLine, new MetadataEndpoint(replica));
+        TlsConnection accepted = await _accepted.Task.WaitAsync(LoopbackCluster.Patience);
+        var near = new ControlAssociation(_dialled, Near, Far, FrameMax, nearLine, (_, _) => { });
+        var far = new ControlAssociation(accepted, Far, Near, FrameMax, farLine, (_, _) => { });
+        Assert.Null(Ask(gateway, near.Node, 1));
+        nearLine.Open(near);
+        farLine.Open(far);
+        (Inbox atNear, Inbox atFar) = (new(near), new(far));
+
+        MetadataReply[] replies = await Task.WhenAll(Enumerable.Range(0, 200).Select(length => Ask(gateway, near.Node, length)!));
+
+        Assert.Equal(Enumerable.Range(0, 200), replies.Select(reply => reply.Answer.NextAfter.Length));
+        Assert.Equal(MetadataReply.Types.Outcome.TooLarge, (await Ask(gateway, near.Node, 100_000)!).Outcome);
+        Assert.Equal("this node has no replica", (await Ask(server, far.Node, 1)!).Message);
+        Assert.Empty(atNear.Messages.Concat(atFar.Messages));
+        await EndAsync(near, far);
+
+        static Task<MetadataReply>? Ask(StraightRequests requests, uint node, int length) => requests.TryAsk(
+            node, new() { Query = new() { ListVersions = new() { Limit = (uint)length } } }, LoopbackCluster.Patience, default);
     }
 
     [Fact]

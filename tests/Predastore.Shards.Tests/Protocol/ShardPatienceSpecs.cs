@@ -30,6 +30,27 @@ public sealed class ShardPatienceSpecs
 
     [SkippableTheory]
     [MemberData(nameof(Kinds))]
+    public async Task Whole_shard_should_be_accepted_while_its_disk_is_busy_and_refused_as_any_other(TransportKind kind)
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using ShardCluster cluster = new(kind);
+        cluster.Service.OnWrite = _ => gate.Task;
+        await using ShardUpload upload = await cluster.Client.PutShardAsync(cluster.Peer, ShardCluster.NewPut(new Random(1)));
+
+        await upload.SendWholeAsync(new WholeShard(new byte[1000], 1)).WaitAsync(Patience);
+        gate.SetResult();
+        await upload.WaitSentAsync().AsTask().WaitAsync(Patience);
+        await upload.WaitCommittedAsync().WaitAsync(Patience);
+
+        cluster.Service.OnBegin = _ => throw new ShardException(ShardError.Full, "no room");
+        await using ShardUpload refused = await cluster.Client.PutShardAsync(cluster.Peer, ShardCluster.NewPut(new Random(2)));
+        var error = await Assert.ThrowsAsync<ShardException>(
+            () => refused.SendWholeAsync(new WholeShard(new byte[GatheredBytes], 1)).WaitAsync(Patience));
+        Assert.Equal((ShardError.Full, 1), (error.Error, cluster.Service.Count));
+    }
+
+    [SkippableTheory]
+    [MemberData(nameof(Kinds))]
     public async Task Upload_may_wait_for_its_bytes_longer_than_the_idle_limit(TransportKind kind)
     {
         var time = new FakeTimeProvider();

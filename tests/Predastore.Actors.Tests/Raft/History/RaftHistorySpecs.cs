@@ -2,6 +2,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Google.Protobuf;
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.MetadataCopies;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Raft.History;
@@ -117,6 +118,36 @@ public sealed class RaftHistorySpecs
     }
 
     [Fact]
+    public void Entries_that_a_snapshot_needs_should_stay_beyond_the_limit()
+    {
+        RaftHistory history = Open(bytesMax: 2_000);
+        for (int file = 0; file < 20; file++)
+            Append(history, file * 10, (file + 1) * 10, needed: 25);
+
+        Assert.Null(history.Read(15, 200));
+        AssertRight(25, history.Read(25, 200)!);
+        history.Trim(ulong.MaxValue);
+        Assert.InRange(Bytes, 1_000, 2_200);
+    }
+
+    [Fact]
+    public void Metadata_copy_should_get_its_entries_for_as_long_as_it_asks()
+    {
+        RaftHistory history = Open(bytesMax: 2_000);
+        Fill(history, 2);
+        TailRequest End(ulong index) => new() { Index = index, Term = EntryAt(index).Term };
+        Assert.Equal(TailState.Unavailable, HistoryTail.Read(history, End(20), journalStart: 20).State);
+        Fill(history, 20);
+
+        Assert.Equal(Enumerable.Range(21, 180).Select(at => EntryAt((ulong)at)), HistoryTail.Read(history, End(20), 200).Entries);
+        Assert.Equal(TailState.Gap, HistoryTail.Read(history, new TailRequest { Index = 20, Term = 99 }, 200).State);
+        Assert.Equal(TailState.Gap, HistoryTail.Read(history, new TailRequest(End(30)) { Checksum = 1 }, 200).State);
+        _time.Advance(TimeSpan.FromMinutes(11));
+        history.Trim(ulong.MaxValue);
+        Assert.Equal(TailState.Gap, HistoryTail.Read(history, End(20), 200).State);
+    }
+
+    [Fact]
     public void History_should_make_way_when_others_fill_the_disk()
     {
         _disk.CapacityBytes = 1 << 20;
@@ -187,8 +218,8 @@ public sealed class RaftHistorySpecs
     private static Entry EntryAt(ulong index)
         => new() { Index = index, Term = 1 + (index / 7), Data = ByteString.CopyFromUtf8($"entry {index}") };
 
-    private static void Append(RaftHistory history, int after, int last) => history.Append(
-        EntryAt((ulong)after).Term, [.. Enumerable.Range(after + 1, last - after).Select(index => EntryAt((ulong)index))]);
+    private static void Append(RaftHistory history, int after, int last, ulong needed = ulong.MaxValue) => history.Append(
+        EntryAt((ulong)after).Term, [.. Enumerable.Range(after + 1, last - after).Select(index => EntryAt((ulong)index))], needed);
 
     private static void Fill(RaftHistory history, int files)
     {
