@@ -1,5 +1,6 @@
 using System.Globalization;
 using Predastore.Actors.Metadata.Storage;
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
@@ -9,7 +10,7 @@ namespace Predastore.Actors.Metadata.Replica;
 /// <summary>The directories <c>state-N</c> of a replica, of which its journal names one.</summary>
 internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactory databases, Quarantine quarantine)
 {
-    private const string Prefix = "state-", OutgoingPrefix = "outgoing-";
+    private const string Prefix = "state-", OutgoingPrefix = ReplicaFolder.OutgoingPrefix;
 
     private int _outgoing;
 

@@ -27,6 +27,9 @@ namespace Predastore.Actors.Raft.Bootstrap;
 /// </summary>
 public sealed class ReplicaFolder
 {
+    /// <summary>Begins the name of a checkpoint that lies beside the states while it is sent.</summary>
+    internal const string OutgoingPrefix = "outgoing-";
+
     private const string ClusterName = "cluster";
     private const string BootstrapName = "bootstrap";
     private const uint Format = 1;

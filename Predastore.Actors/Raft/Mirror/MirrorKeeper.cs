@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Shards;
 using Predastore.Shards.Disk;
 
@@ -168,7 +169,8 @@ internal sealed class MirrorKeeper(MirrorSet set, MirrorDatabases databases, Tim
             {
                 // The journal is about to name a received state, which only the earlier members have.
                 if (state is not null && Disk.List(set.Primary[MirrorFiles.State]).Count(
-                    name => Disk.Exists(RocksKvFactory.MarkOf(Path.Combine(set.Primary[MirrorFiles.State], name)))) > 1)
+                    name => !name.StartsWith(ReplicaFolder.OutgoingPrefix, StringComparison.Ordinal)
+                        && Disk.Exists(RocksKvFactory.MarkOf(Path.Combine(set.Primary[MirrorFiles.State], name)))) > 1)
                     throw new IOException($"{place.Folder} waits until a snapshot is installed");
                 foreach (string name in MirrorFiles.Small(Disk, set.Primary))
                     MirrorFiles.Copy(Disk, name, set.Primary, place);

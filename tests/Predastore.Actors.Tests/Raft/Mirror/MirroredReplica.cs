@@ -126,6 +126,9 @@ internal sealed class MirroredReplica : IDisposable
         received.Flush();
     }
 
+    /// <summary>Takes the checkpoint that a leader keeps while it sends a snapshot.</summary>
+    public void SaveCheckpoint(string name) => _state!.SaveCheckpoint(StatePath(name), [0]);
+
     public void Install(string name)
     {
         (string old, _stateName) = (_stateName, name);

@@ -327,6 +327,17 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         _replica.Start();
     }
 
+    [Fact]
+    public void New_copy_should_not_wait_for_a_snapshot_that_is_being_sent()
+    {
+        Begin(_replica);
+        _replica.SaveCheckpoint("outgoing-1");
+
+        _replica.Keep(copies: 4);
+
+        Assert.Equal(4, _replica.Copies);
+    }
+
     public void Dispose() => _replica.Dispose();
 
     // A store with one copy, which then gets more.
