@@ -11,13 +11,14 @@ internal static class HistoryTail
     /// <param name="history">Of this node's replica.</param>
     /// <param name="after">The end of the copy.</param>
     /// <param name="journalStart">The entry before the first of the journal. The history ends there, or later.</param>
-    public static TailReply Read(RaftHistory history, TailRequest after, ulong journalStart)
+    /// <param name="isBusy">True if the journal grows so fast that it will soon be cut.</param>
+    public static TailReply Read(RaftHistory history, TailRequest after, ulong journalStart, bool isBusy)
     {
         history.Hold(after.Index);
 
-        // The next entry is still in the journal, and the history gets it at the next cut.
+        // The next entry is still in the journal, and the history gets it at the next cut. On a quiet store that may take hours.
         if (after.Index >= journalStart)
-            return new TailReply { State = history.Continues(journalStart) ? TailState.Unavailable : TailState.Gap };
+            return new TailReply { State = isBusy && history.Continues(journalStart) ? TailState.Unavailable : TailState.Gap };
         var reply = new TailReply { State = TailState.More };
         ulong at = after.Index;
         for (long bytes = 0; at < journalStart && bytes < RecentLog.ReplyBytes; at = reply.Entries[^1].Index)

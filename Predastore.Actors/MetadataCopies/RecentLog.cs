@@ -15,15 +15,30 @@ internal sealed class RecentLog(long bytesMax)
     private const int KeptBytes = 4 << 20;
     private const int EntryOverheadBytes = 128;
 
+    private static readonly TimeSpan OverflowHolds = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly List<Entry> _entries = [];
     private long _bytes;
+    private long? _overflowedAt;
 
     // A copy that has this index is current. Later entries are only bookkeeping.
     private ulong _requiredIndex;
 
     public RecentLog() : this(MachineLimits.Current.Scaled(64 << 20, least: 2 * KeptBytes))
     {
+    }
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>True if it has lately dropped entries for lack of room.</summary>
+    public bool IsOverflowing
+    {
+        get
+        {
+            lock (_lock)
+                return _overflowedAt is { } at && Time.GetElapsedTime(at) < OverflowHolds;
+        }
     }
 
     /// <param name="entries">Consecutive. They may repeat earlier ones, or follow a gap.</param>
@@ -46,8 +61,10 @@ internal sealed class RecentLog(long bytesMax)
                     _requiredIndex = entry.Index;
             }
 
-            if (_bytes > bytesMax)
-                Drop(_entries[^1].Index, bytesMax * 3 / 4);
+            if (_bytes <= bytesMax)
+                return;
+            Drop(_entries[^1].Index, bytesMax * 3 / 4);
+            _overflowedAt = Time.GetTimestamp();
         }
     }
 

@@ -105,7 +105,7 @@ internal sealed class MetadataCopySource : IMetadataCopySource
     {
         TailReply reply = Recent.Read(request);
         return reply.State == TailState.Gap && _replica is { IsOutOfService: false, Raft.Group.History: { } history }
-            ? HistoryTail.Read(history, request, _replica.Status.BaseIndex)
+            ? HistoryTail.Read(history, request, _replica.Status.BaseIndex, Recent.IsOverflowing)
             : reply;
     }
 

@@ -148,6 +148,26 @@ public sealed class RaftHistorySpecs
     }
 
     [Fact]
+    public void Copy_should_wait_for_the_next_cut_only_while_the_store_is_busy()
+    {
+        RaftHistory history = Open();
+        Fill(history, 3);
+        var recent = new RecentLog(bytesMax: 1_000) { Time = _time };
+        var end = new TailRequest { Index = 35, Term = EntryAt(35).Term };
+        TailState State() => HistoryTail.Read(history, end, journalStart: 30, recent.IsOverflowing).State;
+
+        // After a restart, the buffer begins in the middle of the journal.
+        recent.Add([EntryAt(40)], isChange: true);
+        Assert.Equal(TailState.Gap, State());
+
+        recent.Add([.. Enumerable.Range(41, 20).Select(index => EntryAt((ulong)index))], isChange: true);
+        Assert.Equal(TailState.Unavailable, State());
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(TailState.Gap, State());
+    }
+
+    [Fact]
     public void History_should_make_way_when_others_fill_the_disk()
     {
         _disk.CapacityBytes = 1 << 20;
