@@ -14,8 +14,14 @@ internal static class HistoryTail
     /// <param name="isBusy">True if the journal grows so fast that it will soon be cut.</param>
     public static TailReply Read(RaftHistory history, TailRequest after, ulong journalStart, bool isBusy)
     {
-        history.Hold(after.Index);
+        TailReply reply = Find(history, after, journalStart, isBusy);
+        if (reply.State != TailState.Gap)
+            history.Hold(after.Index);
+        return reply;
+    }
 
+    private static TailReply Find(RaftHistory history, TailRequest after, ulong journalStart, bool isBusy)
+    {
         // The next entry is still in the journal, and the history gets it at the next cut. On a quiet store that may take hours.
         if (after.Index >= journalStart)
             return new TailReply { State = isBusy && history.Continues(journalStart) ? TailState.Unavailable : TailState.Gap };

@@ -168,6 +168,22 @@ public sealed class RaftHistorySpecs
     }
 
     [Fact]
+    public void Only_a_copy_that_can_be_continued_should_hold_the_history()
+    {
+        RaftHistory history = Open(bytesMax: 2_000);
+        Fill(history, 20);
+
+        Assert.Equal(TailState.Gap, HistoryTail.Read(history, new TailRequest(), journalStart: 200, isBusy: true).State);
+        Fill(history, 40);
+        Assert.InRange(Bytes, 1_000, 2_200);
+
+        var end = new TailRequest { Index = 390, Term = EntryAt(390).Term };
+        Assert.Equal(TailState.More, HistoryTail.Read(history, end, journalStart: 400, isBusy: true).State);
+        Fill(history, 60);
+        AssertRight(390, history.Read(390, 600)!);
+    }
+
+    [Fact]
     public void History_should_make_way_when_others_fill_the_disk()
     {
         _disk.CapacityBytes = 1 << 20;
