@@ -80,7 +80,9 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     /// <summary>Open connections of clients.</summary>
     public int Connections => (int)Math.Min(SpareBytes / (48 << 10), 20_000);
 
-    /// <summary>The threads that read ahead for the metadata applier. They wait for the disk, so even few cores need some.</summary>
+    /// <summary>
+    /// The threads that read ahead for the metadata applier. They wait for the disk, so even few cores need some.
+    /// </summary>
     public int PrefetchThreads => Math.Clamp(Cores, 4, 32);
 
     /// <summary>The threads for metadata queries that have to read the disk.</summary>

@@ -22,7 +22,8 @@ internal sealed class KnownBuckets
     /// <summary>Call it on the replica, before it sends the reply.</summary>
     public static void LeaveOut(MetadataRequest request, MetadataReply reply)
     {
-        if (!request.HasKnownBucket || reply.Answer?.Bucket is not { } row || row.CalculateSize() is not (>= RowBytesMin and var size))
+        if (!request.HasKnownBucket || reply.Answer?.Bucket is not { } row
+            || row.CalculateSize() is not (>= RowBytesMin and var size))
             return;
         byte[] bytes = ArrayPool<byte>.Shared.Rent(size);
         row.WriteTo(bytes.AsSpan(0, size));
@@ -32,7 +33,9 @@ internal sealed class KnownBuckets
             reply.Answer.Bucket = null;
     }
 
-    /// <summary>Names the known row in the request. The caller passes it to <see cref="Complete"/>, as the cache may drop it.</summary>
+    /// <summary>
+    /// Names the known row in the request. The caller passes it to <see cref="Complete"/>, as the cache may drop it.
+    /// </summary>
     public Known? Offer(MetadataRequest request)
     {
         if (BucketOf(request.Query) is not { } name)
@@ -54,7 +57,8 @@ internal sealed class KnownBuckets
             answer.Bucket = offered!.Row.Clone();
     }
 
-    private static string? BucketOf(Query query) => query.GetVersion?.Bucket ?? query.ListVersions?.Bucket ?? query.GetUpload?.Bucket
+    private static string? BucketOf(Query query)
+        => query.GetVersion?.Bucket ?? query.ListVersions?.Bucket ?? query.GetUpload?.Bucket
         ?? query.ListParts?.Bucket ?? query.ListUploads?.Bucket ?? (query.GetBucket is { Id: 0 } get ? get.Name : null);
 
     internal sealed record Known(BucketRow Row, ByteString Digest);

@@ -6,8 +6,9 @@ using Predastore.Actors.Remoting;
 namespace Predastore.Actors.Client;
 
 /// <summary>
-/// Carries metadata requests and their replies on the <see cref="StraightLine"/> of one actor system. Akka.Remote would pass every
-/// one of them through the same two threads. Here the thread pool does the work, and many messages share one write. Thread-safe.
+/// Carries metadata requests and their replies on the <see cref="StraightLine"/> of one actor system. Akka.Remote would pass
+/// every one of them through the same two threads. Here the thread pool does the work, and many messages share one write.
+/// Thread-safe.
 /// <code>
 /// type 1 (0x40 a request, 0x41 a reply) | ID of the request 8, big-endian | MetadataRequest or MetadataReply to the end
 /// </code>
@@ -45,14 +46,16 @@ internal sealed class StraightRequests
         if (_line.QueuedBytes(node) > QueuedBytesMax)
             return null;
         ulong id = Interlocked.Increment(ref _lastId);
-        TaskCompletionSource<ReadOnlyMemory<byte>> reply = _asked[(node, id)] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reply = new TaskCompletionSource<ReadOnlyMemory<byte>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _asked[(node, id)] = reply;
         if (TrySend(node, RequestType, id, request))
             return AwaitAsync(node, id, reply.Task.WaitAsync(timeout, cancel));
         _asked.TryRemove((node, id), out _);
         return null;
     }
 
-    private static MetadataReply Unavailable(string why) => new() { Outcome = MetadataReply.Types.Outcome.Unavailable, Message = why };
+    private static MetadataReply Unavailable(string why)
+        => new() { Outcome = MetadataReply.Types.Outcome.Unavailable, Message = why };
 
     private async Task<MetadataReply> AwaitAsync(uint node, ulong id, Task<ReadOnlyMemory<byte>> reply)
     {

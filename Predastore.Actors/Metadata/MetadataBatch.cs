@@ -4,8 +4,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata;
 
 /// <summary>
-/// Committed entries on their way through the stages of a <see cref="MetadataStore"/>. Its slices are prefetched at the same time,
-/// and each later stage has it alone.
+/// Committed entries on their way through the stages of a <see cref="MetadataStore"/>. Its slices are prefetched at the same
+/// time, and each later stage has it alone.
 /// </summary>
 /// <param name="entries">In log order.</param>
 /// <param name="slices">Into how many parts the prefetch is divided; 0 for no prefetch.</param>

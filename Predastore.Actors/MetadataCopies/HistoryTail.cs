@@ -29,7 +29,8 @@ internal static class HistoryTail
         ulong at = after.Index;
         for (long bytes = 0; at < journalStart && bytes < RecentLog.ReplyBytes; at = reply.Entries[^1].Index)
         {
-            if (history.Read(at, journalStart) is not { } found || (at == after.Index && !Follows(history, after, found.TermBefore)))
+            if (history.Read(at, journalStart) is not { } found
+                || (at == after.Index && !Follows(history, after, found.TermBefore)))
                 return new TailReply { State = TailState.Gap };
             reply.Entries.Add(found.Entries);
             bytes += found.Entries.Sum(entry => (long)entry.CalculateSize());

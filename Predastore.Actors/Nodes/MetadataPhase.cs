@@ -17,8 +17,8 @@ internal sealed class MetadataPhase
         {
             Straight = () => local.FeatureLevel >= Feature.StraightRequests ? _straight : null,
         };
-        network.Composing += builder => builder.WithActors((system, _)
-            => _straight = new StraightRequests(system.Settings.Setup.Get<ControlTransportSetup>().Value.Line, Replica?.Endpoint));
+        network.Composing += builder => builder.WithActors((system, _) => _straight
+            = new StraightRequests(system.Settings.Setup.Get<ControlTransportSetup>().Value.Line, Replica?.Endpoint));
         Listeners = new NodeListeners(network.Peers, local.Addresses.DbNodes);
         if (local.Settings.ReplicaFolder is { } folder)
         {

@@ -11,7 +11,9 @@ public static class CachedLookup
 
     internal static bool IsActive => s_isActive;
 
-    /// <summary>The error of a read. One that only needs the disk is no <see cref="KvException"/>, so no disk is blamed.</summary>
+    /// <summary>
+    /// The error of a read. One that only needs the disk is no <see cref="KvException"/>, so no disk is blamed.
+    /// </summary>
     internal static IOException ErrorOf(RocksDbException error)
         => s_isActive && error.Message.StartsWith("Result incomplete", StringComparison.Ordinal)
             ? new IOException("the row is not in memory")

@@ -61,8 +61,8 @@ internal sealed class ApplyContext(MetadataWriter rows, Command command, ulong i
     public BucketRow? FindBucket(string name, ulong id) => rows.Bucket(name) is { } row && (id == 0 || row.Id == id) ? row : null;
 
     /// <summary>
-    /// As <see cref="FindBucket"/>, for the write or deletion of a client. It parses nothing, but the row is shared, so the caller
-    /// must not change it. Only a migration changes its bucket in such a command.
+    /// As <see cref="FindBucket"/>, for the write or deletion of a client. It parses nothing, but the row is shared, so the
+    /// caller must not change it. Only a migration changes its bucket in such a command.
     /// </summary>
     public BucketRow? PeekBucket(string name, ulong id)
         => rows.PeekBucket(name) is { Move: null } row && (id == 0 || row.Id == id) ? row : FindBucket(name, id);

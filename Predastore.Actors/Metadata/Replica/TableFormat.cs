@@ -7,8 +7,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>
-/// A metadata snapshot as a stream of RocksDB's files. It is only sent between replicas, and never stored. So a RocksDB with a newer
-/// table format needs a feature level. Numbers are big-endian.
+/// A metadata snapshot as a stream of RocksDB's files. It is only sent between replicas, and never stored. So a RocksDB with a
+/// newer table format needs a feature level. Numbers are big-endian.
 /// <code>
 /// header   magic 8 "PDTABLE\1", applied index 8, term 8, bytes of all files 8, number of files 4, CRC32C 4 of the bytes before
 /// file     name 32 (ASCII, padded with zeros), length 8, content, CRC32C 4 of the content
@@ -40,7 +40,8 @@ internal static partial class TableFormat
     /// <exception cref="InvalidDataException">It is damaged, or of another snapshot.</exception>
     public static (long Bytes, int Files) ReadHeader(ReadOnlySpan<byte> header, LogPosition position)
     {
-        (long bytes, int files) = (BinaryPrimitives.ReadInt64BigEndian(header[24..]), BinaryPrimitives.ReadInt32BigEndian(header[32..]));
+        long bytes = BinaryPrimitives.ReadInt64BigEndian(header[24..]);
+        int files = BinaryPrimitives.ReadInt32BigEndian(header[32..]);
         return bytes >= 0 && files > 0 && header.SequenceEqual(Header(position, bytes, files))
             ? (bytes, files)
             : throw new InvalidDataException($"the snapshot's header is damaged, or is not that of the tables at {position}");

@@ -70,7 +70,12 @@ internal sealed class TableSink(IDisk disk, IncomingState state) : ISnapshotSink
         if (_framed == 0)
         {
             ReadOnlySpan<byte> whole = _framing.AsSpan(0, wanted);
-            _expected = _expected switch { Part.Header => Begin(whole), Part.FileHeader => BeginFile(whole), _ => EndFile(whole) };
+            _expected = _expected switch
+            {
+                Part.Header => Begin(whole),
+                Part.FileHeader => BeginFile(whole),
+                _ => EndFile(whole),
+            };
         }
 
         return count;

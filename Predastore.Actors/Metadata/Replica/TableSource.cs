@@ -6,8 +6,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>
-/// The files of a checkpoint as a stream (see <see cref="TableFormat"/>). A table must have the checksum that it was written with,
-/// so damage does not spread. It deletes each file that it has read, because the database may have replaced it. One thread.
+/// The files of a checkpoint as a stream (see <see cref="TableFormat"/>). A table must have the checksum that it was written
+/// with, so damage does not spread. It deletes each file that it has read, because the database may have replaced it. One thread.
 /// </summary>
 internal sealed class TableSource : ISnapshotSource
 {

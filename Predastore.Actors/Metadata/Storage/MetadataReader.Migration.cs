@@ -27,7 +27,8 @@ public partial class MetadataReader
     internal VersionRow? NewestImported(ulong bucketId, string key)
     {
         byte[] top = KeySchema.VersionAt(bucketId, key, new Position { Index = long.MaxValue, Place = uint.MaxValue });
-        return Page(KeySchema.VersionsOf(bucketId, key), top, 1) is [var (_, value)] && VersionRow.Parser.ParseFrom(value) is var row
+        return Page(KeySchema.VersionsOf(bucketId, key), top, 1) is [var (_, value)]
+            && VersionRow.Parser.ParseFrom(value) is var row
             && KeySchema.VersionAt(row).AsSpan().SequenceCompareTo(top) >= 0 ? row : null;
     }
 

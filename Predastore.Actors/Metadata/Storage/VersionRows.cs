@@ -3,10 +3,10 @@ using Google.Protobuf;
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <summary>
-/// Decides under which keys a version is stored. Usually that is its position, and a pointer finds a null version or a foreign ID.
-/// From feature level 6, a client's object in a bucket without versioning is a <b>sole version</b> instead: one row under a fixed
-/// key. Invariant: a sole version is the only version of its key, so a scan meets all versions in their order. It moves to its
-/// position when its key gets another version. A scan that resumes at a position must compare that of the row, not its key.
+/// Decides under which keys a version is stored. Usually that is its position, and a pointer finds a null version or a foreign
+/// ID. From feature level 6, a client's object in a bucket without versioning is a <b>sole version</b> instead: one row under a
+/// fixed key. Invariant: a sole version is the only version of its key, so a scan meets all versions in their order. It moves to
+/// its position when its key gets another version. A scan that resumes at a position must compare that of the row, not its key.
 /// </summary>
 internal readonly struct VersionRows(MetadataWriter rows)
 {
@@ -19,7 +19,9 @@ internal readonly struct VersionRows(MetadataWriter rows)
             return null;
         byte[] position = new byte[KeySchema.PositionBytes];
         KeySchema.WritePosition(position, row.Position);
-        return (row.IsNull ? KeySchema.NullVersion(row.BucketId, row.Key) : KeySchema.ForeignId(row.BucketId, row.Key, row.ForeignId), position);
+        return row.IsNull
+            ? (KeySchema.NullVersion(row.BucketId, row.Key), position)
+            : (KeySchema.ForeignId(row.BucketId, row.Key, row.ForeignId), position);
     }
 
     /// <summary>Stores the only version of a key that has none.</summary>
@@ -55,7 +57,8 @@ internal readonly struct VersionRows(MetadataWriter rows)
     /// <param name="row">A version that exists.</param>
     public void Delete(VersionRow row)
     {
-        if (row.IsNull && HasSoleVersions && KeySchema.SoleVersion(row.BucketId, row.Key) is var sole && rows.Now.Get(sole) is not null)
+        if (row.IsNull && HasSoleVersions && KeySchema.SoleVersion(row.BucketId, row.Key) is var sole
+            && rows.Now.Get(sole) is not null)
         {
             rows.Delete(sole);
             return;

@@ -24,14 +24,16 @@ public sealed record HistoryLimits(long BytesMax, TimeSpan AgeMax)
     }
 
     /// <summary>The bytes that a history may have, if it has <paramref name="heldBytes"/> on this disk now.</summary>
-    public long Room(DiskSpace space, long heldBytes)
-        => Math.Min(Without(space, heldBytes).Room(SpaceUse.RaftHistory), Math.Min(space.TotalBytes / 100 * DiskPercentMax, BytesMax));
+    public long Room(DiskSpace space, long heldBytes) => Math.Min(
+        Without(space, heldBytes).Room(SpaceUse.RaftHistory), Math.Min(space.TotalBytes / 100 * DiskPercentMax, BytesMax));
 
     /// <summary>
     /// The same for the entries that follow a snapshot under way. Without them it would have to begin again, perhaps for ever. So
     /// they may take all the space that nothing else has to give way for.
     /// </summary>
-    public long RoomIfNeeded(DiskSpace space, long heldBytes) => BytesMax == 0 ? 0 : Without(space, heldBytes).Room(SpaceUse.Rewind);
+    public long RoomIfNeeded(DiskSpace space, long heldBytes)
+        => BytesMax == 0 ? 0 : Without(space, heldBytes).Room(SpaceUse.Rewind);
 
-    private static SpaceBudget Without(DiskSpace space, long heldBytes) => new(space with { FreeBytes = space.FreeBytes + heldBytes });
+    private static SpaceBudget Without(DiskSpace space, long heldBytes)
+        => new(space with { FreeBytes = space.FreeBytes + heldBytes });
 }

@@ -151,7 +151,7 @@ internal sealed class RaftHistory(HistorySettings settings, RaftMessage writer, 
         long RoomFor(ulong index) => index > needed ? most : usual;
         DeleteWhile(file => (held -= file.Bytes) + file.Bytes + bytes > RoomFor(file.Last));
         if (bytes > RoomFor(last) && last > needed && settings.Limits.BytesMax > 0)
-            Report("find room for", $"it needs more than {new SpaceBudget(space).Floor(SpaceUse.Rewind) >> 20} MiB of free space");
+            Report("find room for", $"it needs over {new SpaceBudget(space).Floor(SpaceUse.Rewind) >> 20} MiB of free space");
         return bytes <= RoomFor(last);
     }
 

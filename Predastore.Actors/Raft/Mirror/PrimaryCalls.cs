@@ -14,7 +14,8 @@ internal sealed class PrimaryCalls(MirrorSet set, MirrorPlace place, TimeSpan pa
     private readonly SerialThread _execute = new("metadata-apply"), _write = new("metadata-write");
 
     /// <summary>Runs a stage of a batch, and drops the primary if that takes too long.</summary>
-    public void RunShort(ApplyStage stage, Action work) => Run(work, (stage == ApplyStage.Write ? _write : _execute).Start, patience);
+    public void RunShort(ApplyStage stage, Action work)
+        => Run(work, (stage == ApplyStage.Write ? _write : _execute).Start, patience);
 
     /// <summary>Runs work that may take long. The journal finds out whether the disk hangs.</summary>
     public void RunLong(Action work) => Run(work, place.Queue.Call, TimeSpan.MaxValue);

@@ -14,7 +14,8 @@ public sealed partial class FuzzSpecs
     {
         var position = new LogPosition(2, 1);
         byte[] checksum = [.. BitConverter.GetBytes(Crc32C.Of("table"u8)).Reverse()];
-        byte[] valid = [.. TableFormat.Header(position, 5, 1), .. TableFormat.FileHeader("000001.sst", 5), .. "table"u8, .. checksum];
+        byte[] valid =
+            [.. TableFormat.Header(position, 5, 1), .. TableFormat.FileHeader("000001.sst", 5), .. "table"u8, .. checksum];
         return FuzzAsync(valid, bytes =>
         {
             var disk = new MemoryDisk();

@@ -96,7 +96,8 @@ public sealed class LeanRowsSpecs : BenchSpecs
         Assert.Equal(["current", "former"], Versions(store, "b", 1000).Select(version => version.Etag));
     }
 
-    private static List<(string Key, string Etag, bool IsNull, bool IsLatest)> Versions(MetadataStore store, string bucket, uint limit)
+    private static List<(string Key, string Etag, bool IsNull, bool IsLatest)> Versions(
+        MetadataStore store, string bucket, uint limit)
     {
         List<ListEntry> listed = [];
         var query = new ListVersions { Bucket = bucket, AllVersions = true, Limit = limit };

@@ -2,7 +2,9 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-/// <summary>Runs the stages of random batches in a random order that the applier could choose. Some prefetches come too late.</summary>
+/// <summary>
+/// Runs the stages of random batches in a random order that the applier could choose. Some prefetches come too late.
+/// </summary>
 internal sealed class RandomStages(MetadataStore store, Random random)
 {
     private const int BatchesMax = 6;

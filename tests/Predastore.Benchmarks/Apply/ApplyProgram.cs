@@ -54,7 +54,8 @@ internal static class ApplyProgram
     // The last cost is that of the prefetch.
     private static Cost[] Measure(Applier applier, Operation operation, int round)
     {
-        IEnumerable<long> keys = Enumerable.Range(round * Objects, Objects).Select(number => number * 387_420_489L % 1_000_000_007);
+        IEnumerable<long> keys = Enumerable.Range(round * Objects, Objects)
+            .Select(number => number * 387_420_489L % 1_000_000_007);
         List<Entry> entries = operation.Make(applier.Log, keys);
         string[] threads = [.. applier.SerialThreads, ApplierThreads.Prefetch];
         GC.Collect();

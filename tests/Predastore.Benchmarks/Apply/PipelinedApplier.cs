@@ -17,7 +17,9 @@ internal sealed class PipelinedApplier(string folder) : Applier(folder, FeatureL
     private MetadataMachine _machine = null!;
     private long _serialReads;
 
-    /// <summary>How often a serial stage has asked the database. The kernel's count includes the garbage collector's files.</summary>
+    /// <summary>
+    /// How often a serial stage has asked the database. The kernel's count includes the garbage collector's files.
+    /// </summary>
     public long SerialReads => Interlocked.Read(ref _serialReads);
 
     public override string[] SerialThreads { get; } = [ApplierThreads.Execute, ApplierThreads.Encode, ApplierThreads.Write];

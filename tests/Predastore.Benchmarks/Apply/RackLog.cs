@@ -29,7 +29,8 @@ internal sealed class RackLog(uint level)
             ring.Members.Add(new RingMember { StorageId = id, Node = 1 + (id % Hosts), Host = $"h{id % Hosts}", Weight = 1 });
         List<Command> commands = [new() { FeatureLevel = 1, InitCluster = new() { ClusterId = Noise(16), Ring = ring } }];
         for (uint next = 2; next <= level; next++)
-            commands.Add(new() { RaiseLevel = new() { Level = next, Origin = 77, RewindSeconds = RewindSetting.DefaultSeconds } });
+            commands.Add(
+                new() { RaiseLevel = new() { Level = next, Origin = 77, RewindSeconds = RewindSetting.DefaultSeconds } });
         commands.AddRange(new() { CountUsage = new() { Limit = 1 } }, new() { CountShapes = new() { Limit = 1 } });
         commands.AddRange(ring.Members.Select(disk => new Command
         {
@@ -60,7 +61,8 @@ internal sealed class RackLog(uint level)
         var put = new PutVersion { Bucket = bucket, BucketId = _buckets[bucket], Version = Version(Key(key)), Origin = Origin() };
         var dataKey = new WrappedKey { BucketId = put.BucketId, KeyVersion = 1, Blob = Noise(49) };
         if (inlineBytes > 0)
-            put.Version.Inline = new() { WriteId = writeId, Size = (ulong)inlineBytes, Sealed = Noise(inlineBytes + 48), Key = dataKey };
+            put.Version.Inline =
+                new() { WriteId = writeId, Size = (ulong)inlineBytes, Sealed = Noise(inlineBytes + 48), Key = dataKey };
         else
             put.Data = Shards(writeId, dataKey);
         return new Command { PutVersion = put };
@@ -68,7 +70,8 @@ internal sealed class RackLog(uint level)
 
     public List<Entry> Deletes(IEnumerable<long> keys) => Writes(keys, (key, _) => new Command
     {
-        DeleteVersions = new() { Bucket = Plain, Owner = Owner, Origin = Origin(), Items = { new DeleteItem { Key = Key(key) } } },
+        DeleteVersions =
+            new() { Bucket = Plain, Owner = Owner, Origin = Origin(), Items = { new DeleteItem { Key = Key(key) } } },
     });
 
     private static EventOrigin Origin() => new() { Principal = $"arn:aws:iam::{Owner}:user/loader", Address = "10.20.30.40" };
@@ -103,7 +106,8 @@ internal sealed class RackLog(uint level)
                 (command.Fence, command.AuthorizedAt) = (new Fence { Seen = _index }, _index);
             log.Add(EntryOf(command));
             if ((count + (session * WritesPerReport / Hosts)) % WritesPerReport == 0)
-                log.Add(EntryOf(new() { ReportSession = new() { Session = session, Low = count, Epoch = 1, OldestRead = _index } }));
+                log.Add(EntryOf(
+                    new() { ReportSession = new() { Session = session, Low = count, Epoch = 1, OldestRead = _index } }));
         }
 
         return log;

@@ -59,7 +59,8 @@ internal sealed class ReleasedApplier(string release, string folder) : Applier(f
     private dynamic New<T>(params object[] arguments) => Activator.CreateInstance(Released<T>(), arguments)!;
 
     private Type Released<T>()
-        => _assemblies.LoadFromAssemblyName(new(typeof(T).Assembly.GetName().Name!)).GetType(typeof(T).FullName!, throwOnError: true)!;
+        => _assemblies.LoadFromAssemblyName(new(typeof(T).Assembly.GetName().Name!))
+            .GetType(typeof(T).FullName!, throwOnError: true)!;
 
     // Both versions share the libraries.
     private sealed class Assemblies(string directory) : AssemblyLoadContext

@@ -66,7 +66,8 @@ internal sealed class StoppedReplicas : IMetadata, IDisposable
         var rows = new MetadataWriter(view) { Caches = _caches };
         (ulong index, ulong term) = new MetadataReader(view).Applied();
         CommandResult[] results =
-            [.. commands.Select(command => CommandApplier.Apply(rows, Command.Parser.ParseFrom(command), index, FeatureLevels.Max))];
+            [.. commands.Select(
+                command => CommandApplier.Apply(rows, Command.Parser.ParseFrom(command), index, FeatureLevels.Max))];
         _database.Write(rows.Seal(index, term).Sorted(), sync: false);
         return results;
     }

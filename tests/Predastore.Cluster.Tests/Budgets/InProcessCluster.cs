@@ -75,13 +75,15 @@ internal sealed class InProcessCluster : IAsyncDisposable
     {
         using var request = new HttpRequestMessage(method, $"{_hosts.Url(node)}{path}?{query}");
         request.Content = body is null ? null : new ByteArrayContent(body);
-        (string, string)[] headers = body is null ? [] : [("x-amz-checksum-sha256", Convert.ToBase64String(SHA256.HashData(body)))];
+        (string, string)[] headers =
+            body is null ? [] : [("x-amz-checksum-sha256", Convert.ToBase64String(SHA256.HashData(body)))];
         _signer.Sign(request, request.RequestUri!.Authority, path, query, "UNSIGNED-PAYLOAD", DateTimeOffset.UtcNow, headers);
         using HttpResponseMessage response = _http.Send(request, HttpCompletionOption.ResponseHeadersRead);
         using Stream content = response.Content.ReadAsStream();
         int length = content.ReadAtLeast(_buffer, _buffer.Length, throwOnEndOfStream: false);
         content.CopyTo(Stream.Null);
-        Assert.True(response.StatusCode is HttpStatusCode.OK or HttpStatusCode.NoContent, $"{method} {path}: {response.StatusCode}");
+        Assert.True(
+            response.StatusCode is HttpStatusCode.OK or HttpStatusCode.NoContent, $"{method} {path}: {response.StatusCode}");
         return _buffer.AsMemory(0, length);
     }
 

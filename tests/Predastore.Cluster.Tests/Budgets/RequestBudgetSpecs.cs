@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
@@ -13,8 +14,10 @@ namespace Predastore.Cluster.Tests.Budgets;
 [Collection(Alone.Name)]
 public sealed class RequestBudgetSpecs : IAsyncLifetime
 {
-    private const int TriesMin = 3, TriesMax = 60, TriesToWrite = 16, DeletedKeys = 10;
+    private const int TriesMin = 3, TriesToWrite = 32, DeletedKeys = 10;
 
+    // Longer than a burst of background work, even on a busy machine.
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly bool Writes = Environment.GetEnvironmentVariable("WRITE_BUDGETS") == "1";
 
     private readonly byte[] _small = Noise(1 << 10), _copied = Noise(64 << 10), _coded = Noise(1 << 20);
@@ -86,7 +89,8 @@ public sealed class RequestBudgetSpecs : IAsyncLifetime
     private long[] Lowest(Func<Action> prepare, long[] budget)
     {
         long[] lowest = _cluster.Count(prepare());
-        for (int tries = 1; tries < TriesMax && (tries < TriesMin || Differs()); tries++)
+        var watch = Stopwatch.StartNew();
+        for (int tries = 1; tries < TriesMin || (watch.Elapsed < Patience && Differs()); tries++)
             lowest = [.. lowest.Zip(_cluster.Count(prepare()), Math.Min)];
         return lowest;
 

@@ -136,15 +136,16 @@ public sealed class RaftHistorySpecs
         RaftHistory history = Open(bytesMax: 2_000);
         Fill(history, 2);
         TailRequest End(ulong index) => new() { Index = index, Term = EntryAt(index).Term };
-        Assert.Equal(TailState.Unavailable, HistoryTail.Read(history, End(20), journalStart: 20).State);
+        TailReply After(TailRequest end, ulong journalStart = 200) => HistoryTail.Read(history, end, journalStart, isBusy: true);
+        Assert.Equal(TailState.Unavailable, After(End(20), journalStart: 20).State);
         Fill(history, 20);
 
-        Assert.Equal(Enumerable.Range(21, 180).Select(at => EntryAt((ulong)at)), HistoryTail.Read(history, End(20), 200).Entries);
-        Assert.Equal(TailState.Gap, HistoryTail.Read(history, new TailRequest { Index = 20, Term = 99 }, 200).State);
-        Assert.Equal(TailState.Gap, HistoryTail.Read(history, new TailRequest(End(30)) { Checksum = 1 }, 200).State);
+        Assert.Equal(Enumerable.Range(21, 180).Select(at => EntryAt((ulong)at)), After(End(20)).Entries);
+        Assert.Equal(TailState.Gap, After(new TailRequest { Index = 20, Term = 99 }).State);
+        Assert.Equal(TailState.Gap, After(new TailRequest(End(30)) { Checksum = 1 }).State);
         _time.Advance(TimeSpan.FromMinutes(11));
         history.Trim(ulong.MaxValue);
-        Assert.Equal(TailState.Gap, HistoryTail.Read(history, End(20), 200).State);
+        Assert.Equal(TailState.Gap, After(End(20)).State);
     }
 
     [Fact]
@@ -255,7 +256,8 @@ public sealed class RaftHistorySpecs
         => new() { Index = index, Term = 1 + (index / 7), Data = ByteString.CopyFromUtf8($"entry {index}") };
 
     private static void Append(RaftHistory history, int after, int last, ulong needed = ulong.MaxValue) => history.Append(
-        EntryAt((ulong)after).Term, [.. Enumerable.Range(after + 1, last - after).Select(index => EntryAt((ulong)index))], needed);
+        EntryAt((ulong)after).Term, [.. Enumerable.Range(after + 1, last - after).Select(index => EntryAt((ulong)index))],
+        needed);
 
     private static void Fill(RaftHistory history, int files)
     {
