@@ -7,7 +7,8 @@ namespace Predastore.Actors.Client;
 
 /// <summary>
 /// Opens the write session of one process through Raft, reports it every two seconds while anything happens, and opens a new one when it was closed.
-/// Publishes the open session in a <see cref="SessionHolder"/>.
+/// Publishes the open session in a <see cref="SessionHolder"/>. A report deletes only so many kept results, so the actor also
+/// reports by their count.
 /// </summary>
 public sealed class SessionActor : ReceiveActor, IWithTimers
 {
@@ -27,7 +28,8 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
     public SessionActor(SessionSettings settings)
     {
         _settings = settings;
-        _reports = new SessionReports(settings);
+        IActorRef self = Self;
+        _reports = new SessionReports(settings, () => self.Tell(Tick.Instance, ActorRefs.NoSender));
         Receive<Tick>(_ => OnTick());
         Receive<Answer>(OnAnswer);
     }
@@ -71,6 +73,9 @@ public sealed class SessionActor : ReceiveActor, IWithTimers
 
         switch (_reports.Take(answer.Session, result))
         {
+            case SessionStep.Reported when answer.Session!.HasManyResults:
+                OnTick();
+                break;
             case SessionStep.Closed:
                 _log.Warning("Write session {0} was closed ({1}); opening a new one", answer.Session!.Id, result.Code);
                 Self.Tell(Tick.Instance);

@@ -22,7 +22,9 @@ internal enum SessionStep
 }
 
 /// <summary>Decides which command a process's write session needs next, and what its answer means. Not thread-safe.</summary>
-internal sealed class SessionReports(SessionSettings settings)
+/// <param name="settings">The session.</param>
+/// <param name="resultsPiledUp">Becomes <see cref="WriteSession.ResultsPiledUp"/> of each session.</param>
+internal sealed class SessionReports(SessionSettings settings, Action? resultsPiledUp = null)
 {
     // A session learns a log index from one report, and passes it on in the next.
     private const int ReportsAfterChange = 2;
@@ -35,14 +37,15 @@ internal sealed class SessionReports(SessionSettings settings)
     private byte[] _nonce = Entropy.NewGuid().ToByteArray();
     private (ulong Changes, uint Low, ulong Epoch, ulong? Copied) _seen;
     private int _quietTurns;
+    private uint _sentLow;
 
     /// <summary>
     /// False if a report can be left out, because nobody waits for it. Each report is an entry of the log, and so a sync on every replica. The
-    /// caller asks at every <see cref="SessionActor.ReportInterval"/>.
+    /// caller asks at every <see cref="SessionActor.ReportInterval"/>, and whenever the session has many results.
     /// </summary>
     public bool IsDue()
     {
-        if (settings.Holder.Current is not { Closed: false, Spent: false, OpenReads: 0 } session
+        if (settings.Holder.Current is not { Closed: false, Spent: false, OpenReads: 0, HasManyResults: false } session
             || settings.Metadata.News is not { HasGarbage: false } news)
         {
             _quietTurns = 0;
@@ -69,6 +72,7 @@ internal sealed class SessionReports(SessionSettings settings)
             if (result.Code == ResultCode.ResultOk)
             {
                 session.Advance(result.Index);
+                session.MarkReported(_sentLow);
                 return SessionStep.Reported;
             }
 
@@ -84,7 +88,10 @@ internal sealed class SessionReports(SessionSettings settings)
             return SessionStep.Refused;
         }
 
-        settings.Holder.Current = new WriteSession(result.Session, result.Index, FirstCounter());
+        settings.Holder.Current = new WriteSession(result.Session, result.Index, FirstCounter())
+        {
+            ResultsPiledUp = resultsPiledUp,
+        };
         RenewNonce();
         return SessionStep.Opened;
     }
@@ -116,7 +123,8 @@ internal sealed class SessionReports(SessionSettings settings)
 
     private Command Report(WriteSession session)
     {
-        var report = new ReportSession { Session = session.Id, Low = session.Low, Epoch = settings.Epoch() };
+        _sentLow = session.Low;
+        var report = new ReportSession { Session = session.Id, Low = _sentLow, Epoch = settings.Epoch() };
         if (settings.FeatureLevel() < Feature.Pins)
         {
             report.OldestRead = session.OldestRead;

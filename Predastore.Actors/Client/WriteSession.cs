@@ -20,12 +20,16 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
     /// </summary>
     public const uint SpentFrom = 0xF000_0000;
 
+    /// <summary>Kept results that one report certainly deletes. It must not exceed the limit of the state machine.</summary>
+    public const uint ResultsPerReport = 10_000;
+
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly Lock _lock = new();
     private readonly SortedSet<uint> _undecided = [];
     private readonly HashSet<OpenRead> _reads = [];
     private int _pausedReads;
     private uint _next = first;
+    private uint _resultsFrom = first;
     private long _waitingSince;
     private TimeSpan _waited;
     private ulong _floor = openedAt;
@@ -34,6 +38,19 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
 
     /// <summary>Session id.</summary>
     public uint Id { get; } = id;
+
+    /// <summary>Called when a decision has made <see cref="HasManyResults"/> true. It must not block.</summary>
+    public Action? ResultsPiledUp { get; init; }
+
+    /// <summary>True if the metadata may keep enough results of decided writes to fill a report.</summary>
+    public bool HasManyResults
+    {
+        get
+        {
+            lock (_lock)
+                return FillsReport;
+        }
+    }
 
     /// <summary>True once Raft rejected a command of it: nothing of it will ever be applied again.</summary>
     public bool Closed => _closed;
@@ -54,7 +71,7 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
         get
         {
             lock (_lock)
-                return _undecided.Count > 0 ? _undecided.Min : _next;
+                return FirstUndecided;
         }
     }
 
@@ -122,9 +139,21 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
     {
         lock (_lock)
         {
+            bool wasDue = FillsReport;
             if (_undecided.Remove((uint)writeId))
                 End();
+            if (wasDue || !FillsReport)
+                return;
         }
+
+        ResultsPiledUp?.Invoke();
+    }
+
+    /// <summary>Says that a report with this <see cref="Low"/> was applied, and has deleted the oldest results below it.</summary>
+    public void MarkReported(uint low)
+    {
+        lock (_lock)
+            _resultsFrom = (uint)Math.Min(low, (long)_resultsFrom + ResultsPerReport);
     }
 
     /// <summary>Marks the session as closed in Raft.</summary>
@@ -193,6 +222,10 @@ public sealed class WriteSession(uint id, ulong openedAt, uint first = 1, TimePr
 
         return OpenRead.Summarize(reads, floor, longBefore: before + 1);
     }
+
+    private uint FirstUndecided => _undecided.Count > 0 ? _undecided.Min : _next;
+
+    private bool FillsReport => FirstUndecided - _resultsFrom >= ResultsPerReport;
 
     private bool IsIdle => _undecided.Count + _reads.Count == _pausedReads;
 

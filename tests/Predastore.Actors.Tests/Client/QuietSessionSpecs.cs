@@ -24,6 +24,7 @@ public sealed class QuietSessionSpecs
     [InlineData("failure", "xx......x.......")]
     [InlineData("garbage", "xxxxxxxxxxxxxxxx")]
     [InlineData("read", "xxxxxxxxxxxxxxxx")]
+    [InlineData("many results", "xxxxxxxxxxxxxxxx")]
     [InlineData("no replica", "xxxxxxxxxxxxxxxx")]
     [InlineData("closed", "xxxxxxxxxxxxxxxx")]
     public void Session_should_report_seldom_unless_somebody_may_wait_for_it(string happens, string reports)
@@ -34,6 +35,7 @@ public sealed class QuietSessionSpecs
             "boot count" => () => _metadata.News = Quiet with { Bookkeeping = 2 },
             "change" => () => _metadata.News = Quiet with { Changes = 2 },
             "write" => () => _session.Decide(_session.Allocate()),
+            "many results" => WriteMany,
             "ring" => () => _epoch++,
             "failure" => _reports.Fail,
             "garbage" => () => _metadata.News = Quiet with { HasGarbage = true },
@@ -46,6 +48,12 @@ public sealed class QuietSessionSpecs
         happen();
 
         Assert.Equal(reports, Turns(16));
+    }
+
+    private void WriteMany()
+    {
+        for (int writes = 0; writes < WriteSession.ResultsPerReport; writes++)
+            _session.Decide(_session.Allocate());
     }
 
     private string Turns(int count) => string.Concat(Enumerable.Range(0, count).Select(_ => _reports.IsDue() ? 'x' : '.'));
