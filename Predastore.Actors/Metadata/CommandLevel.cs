@@ -57,6 +57,7 @@ public static class CommandLevel
         Op.ChangeRewind when command.ChangeRewind is { Evict: not null } or { HasLimitBytes: true } => Feature.RewindByNeed,
         Op.ChangeRewind => Feature.Rewind,
         Op.RecordClock => command.RecordClock.ResetStamps ? Feature.StampReset : Feature.ClockChecks,
+        Op.CompareReplicas when HasRange(command.CompareReplicas) => Feature.StateRanges,
         Op.CompareReplicas => Feature.ReplicaHashes,
         Op.MarkRollback => Feature.RollbackDetection,
         Op.ChangeSite => Of(command.ChangeSite),
@@ -105,6 +106,9 @@ public static class CommandLevel
         ]),
         _ => throw new ArgumentException($"The command {command.OpCase} has no feature level: add it to {nameof(CommandLevel)}."),
     };
+
+    private static bool HasRange(CompareReplicas compare)
+        => compare.BytesMax > 0 || compare.Begin.Append(compare.Report).Any(replica => replica is { End.IsEmpty: false });
 
     // Older nodes can neither parse the query of an AMQP address, nor find a target by a name with its kind.
     private static bool HasOptions(TargetRow target)

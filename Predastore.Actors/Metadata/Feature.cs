@@ -293,6 +293,9 @@ public static class Feature
     /// <summary>Imports record the identities that they create, so that a repeated import restores no removed one.</summary>
     public const uint ImportRecords = 6;
 
+    /// <summary>The replicas are compared one key range at a time.</summary>
+    public const uint StateRanges = 6;
+
     /// <summary>Session tokens have a wrapping key of their own, and those under the key of stored secrets are refused.</summary>
     public const uint SessionTokenKey = 6;
 

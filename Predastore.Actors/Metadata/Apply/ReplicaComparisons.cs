@@ -8,7 +8,8 @@ namespace Predastore.Actors.Metadata.Apply;
 /// Raft compares logs, not states, so a bug or bad memory could make a replica diverge unnoticed. Each replica therefore hashes
 /// its state at the entry that begins a comparison, and reports the hash through the log. The verdict uses only these reports, so
 /// a diverged replica or leader reaches it too. Invariant: a suspect stays one until it agrees with a majority, or has left the
-/// group and a majority of the rest agrees. A replica that reports no hash never becomes a suspect.
+/// group and a majority of the rest agrees. A replica that reports no hash never becomes a suspect. <see cref="StateRanges"/>
+/// chooses the keys.
 /// </summary>
 internal static class ReplicaComparisons
 {
@@ -20,13 +21,14 @@ internal static class ReplicaComparisons
 
         if (command is { Begin.Count: > 0, Report: null })
         {
-            row = new ReplicaComparisonRow { Index = context.Index, BeganMs = context.TimeMs, Divergence = row.Divergence };
+            StateRange? range = command.BytesMax > 0 ? StateRanges.Next(row, command.BytesMax, context) : null;
+            row = new() { Index = context.Index, BeganMs = context.TimeMs, Divergence = row.Divergence, Range = range };
             row.Replicas.Add(command.Begin.Select(one => new ReplicaHash { Node = one.Node, Incarnation = one.Incarnation }));
             context.Rows.BeganComparison = true;
         }
         else if (command is { Begin.Count: 0, Report: { } report } && Find(row, report) is { HasHash: false } replica)
         {
-            replica.Hash = report.Hash;
+            (replica.Hash, replica.End) = (report.Hash, report.End);
             Divergence? verdict = Judge(row);
 
             // The rest of a comparison is bookkeeping, which wakes no data disk.

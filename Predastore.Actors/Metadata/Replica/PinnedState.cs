@@ -4,7 +4,7 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Replica;
 
 /// <summary>
-/// The state at the entry that began a comparison, kept until it is hashed. That can take hours, and a database cannot be
+/// The state at the entry that began a comparison, kept until the range of that comparison is hashed. A database cannot be
 /// repaired or replaced while a view is open. So any thread may release it at any time, without waiting for a read.
 /// </summary>
 internal sealed class PinnedState : IDisposable
@@ -12,13 +12,12 @@ internal sealed class PinnedState : IDisposable
     private readonly Lock _lock = new();
     private readonly StateLease _lease;
     private readonly IKvView _view;
-    private readonly StateHasher _hasher;
+    private StateHasher? _hasher;
     private bool _isReading, _isReleased;
 
     public PinnedState(StateLease lease)
     {
         (_lease, _view, Index) = (lease, lease.Store.View(), lease.Store.AppliedIndex);
-        _hasher = new StateHasher(_view) { SkipsResults = true };
         lease.Rent();
     }
 
@@ -26,6 +25,9 @@ internal sealed class PinnedState : IDisposable
 
     /// <summary>Empty until all rows are read.</summary>
     public byte[] Hash { get; private set; } = [];
+
+    /// <inheritdoc cref="StateHasher.End"/>
+    public byte[] End => Hash.Length == 0 ? [] : _hasher!.End;
 
     /// <summary>Hashes the next rows. False once the state is hashed or released. One caller at a time.</summary>
     public bool Step(int bytes)
@@ -41,6 +43,7 @@ internal sealed class PinnedState : IDisposable
         bool hasMore = false;
         try
         {
+            _hasher ??= new StateHasher(_view, new MetadataReader(_view).ReplicaComparison().Range) { SkipsResults = true };
             Hash = _hasher.Step(bytes) ?? [];
             hasMore = Hash.Length == 0;
         }
@@ -70,7 +73,7 @@ internal sealed class PinnedState : IDisposable
 
     private void Close()
     {
-        _hasher.Dispose();
+        _hasher?.Dispose();
         _view.Dispose();
         _lease.Return();
     }

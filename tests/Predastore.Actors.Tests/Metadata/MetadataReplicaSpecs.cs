@@ -105,9 +105,9 @@ public sealed class MetadataReplicaSpecs : IDisposable
         Assert.ThrowsAny<IOException>(() => _machine.Install("state-9"));
     }
 
-    private sealed class FixedGroup(ulong readIndex) : IRaftGroup
+    internal sealed class FixedGroup(ulong readIndex) : IRaftGroup
     {
-        public RaftStatus Status { get; } = RaftStatus.Initial with { Phase = RaftPhase.Running, Readable = true };
+        public RaftStatus Status { get; init; } = RaftStatus.Initial with { Phase = RaftPhase.Running, Readable = true };
 
         public Task<ProposeResult> Propose(ReadOnlyMemory<byte> command, TimeSpan timeout, bool grows) => throw new NotSupportedException();
 

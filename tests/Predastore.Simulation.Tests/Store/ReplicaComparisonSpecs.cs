@@ -16,5 +16,6 @@ public sealed class ReplicaComparisonSpecs
         simulation.Run();
 
         Assert.NotEmpty(simulation.Comparisons.Compared);
+        Assert.True(simulation.Comparisons.HasContinuedPass);
     });
 }
