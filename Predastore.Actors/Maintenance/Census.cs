@@ -24,7 +24,8 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     /// <summary>Problems told in words; the numbers count all of them.</summary>
     public const int ProblemsMax = 50;
 
-    private const uint Partitions = 64;
+    public const uint Partitions = 64;
+
     private const uint PageRows = 500;
 
     private readonly List<string> _problems = [];
@@ -38,15 +39,23 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
     /// <summary>A count that may stop does so once it has this many rows.</summary>
     public long RowsOfStep { get; init; } = 10_000;
 
+    /// <summary>The first partition that is left out.</summary>
+    public uint Until { get; init; } = Partitions;
+
+    /// <summary>The disks that a check lists.</summary>
+    public static IEnumerable<uint> StoragesOf(ClusterView cluster) => cluster.Ring.Members.Select(member => member.StorageId)
+        .Concat(cluster.Storages.Values.Where(disk => disk.State != StorageState.StorageRemoved).Select(disk => disk.Id))
+        .Distinct().Order();
+
     /// <summary>Counts.</summary>
     /// <exception cref="StoreException">The metadata group does not answer.</exception>
     public async Task<CensusResult> RunAsync(CancellationToken cancel)
     {
         long started = Stopwatch.GetTimestamp();
-        for (_next = from ?? 0; _next < Partitions && (from is null || _rows < RowsOfStep); _next++)
+        for (_next = from ?? 0; _next < Until && (from is null || _rows < RowsOfStep); _next++)
             await WalkRowsAsync(_next, cancel).ConfigureAwait(false);
         List<CensusOfDisk> disks = [];
-        foreach (uint storageId in Storages())
+        foreach (uint storageId in StoragesOf(cluster))
             disks.Add(await ListDiskAsync(storageId, cancel).ConfigureAwait(false));
         QueryResult backlog = await QueryAsync(new Query { GetCluster = new GetCluster { RingHistory = 1 } }, cancel).ConfigureAwait(false);
         if (_crowded > 0)
@@ -75,10 +84,6 @@ internal sealed class Census(uint node, IMetadata metadata, IShardAccess shards,
             Problems = _problems,
         };
     }
-
-    private IEnumerable<uint> Storages() => cluster.Ring.Members.Select(member => member.StorageId)
-        .Concat(cluster.Storages.Values.Where(storage => storage.State != StorageState.StorageRemoved).Select(storage => storage.Id))
-        .Distinct().Order();
 
     private async Task WalkRowsAsync(uint partition, CancellationToken cancel)
     {

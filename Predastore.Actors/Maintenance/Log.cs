@@ -100,4 +100,11 @@ internal static partial class Log
     [LoggerMessage(28, LogLevel.Error,
         "Object {Bucket}/{Key} is lost (version '{VersionId}', data {ObjectHash}). 's3d admin damage list' shows all")]
     public static partial void ObjectLost(ILogger log, string bucket, string key, string versionId, string objectHash);
+
+    [LoggerMessage(29, LogLevel.Warning, "The consistency check of partition {Partition} failed: {Error}")]
+    public static partial void CensusFailed(ILogger log, uint partition, string error);
+
+    [LoggerMessage(30, LogLevel.Warning,
+        "Node {Node} did not finish partition {Partition} of the consistency check, so the partition is repeated")]
+    public static partial void CensusRepeated(ILogger log, uint node, uint partition);
 }

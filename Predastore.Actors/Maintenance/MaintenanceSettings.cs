@@ -62,6 +62,9 @@ internal sealed record MaintenanceSettings
     /// <summary>Secrets that are wrapped anew in a second at most, while the master key is changed.</summary>
     public int SecretsPerSecond { get; init; } = 500;
 
+    /// <summary>A consistency check of at least so many data rows runs in steps, and on all storage nodes.</summary>
+    public int CensusStepRows { get; init; } = 10_000;
+
     /// <summary>Rows of one page of a walk.</summary>
     public uint PageRows { get; init; } = 128;
 
@@ -85,6 +88,7 @@ internal sealed record MaintenanceSettings
         OrphanIntervalMoved = config.GetTimeSpan(Key("orphan-interval-moved")),
         OrphanShardsPerSecond = Math.Max(1, config.GetInt(Key("orphan-shards-per-second"))),
         SecretsPerSecond = Math.Max(1, config.GetInt(Key("secrets-per-second"))),
+        CensusStepRows = Math.Max(1, config.GetInt(Key("census-step-rows"))),
     };
 
     private static long Bytes(Config config, string name) => config.GetByteSize(Key(name)) ?? 0;

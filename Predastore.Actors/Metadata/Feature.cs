@@ -296,6 +296,9 @@ public static class Feature
     /// <summary>The replicas are compared one key range at a time.</summary>
     public const uint StateRanges = 6;
 
+    /// <summary>Requests to other nodes to run the consistency check of a partition.</summary>
+    public const uint SpreadCensus = 6;
+
     /// <summary>Session tokens have a wrapping key of their own, and those under the key of stored secrets are refused.</summary>
     public const uint SessionTokenKey = 6;
 

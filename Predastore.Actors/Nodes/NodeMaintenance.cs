@@ -18,13 +18,14 @@ public sealed class NodeMaintenance
     private readonly NodePeers _peers;
     private readonly ILogger _log;
     private readonly GateLoad _load;
+    private readonly NodeCensus _census;
     private volatile bool _othersServe;
-    private int _counting;
 
     internal NodeMaintenance(ObjectLayer objects, NodePeers peers, ILogger log)
     {
         (_objects, _peers, _log) = (objects, peers, log);
         _load = new GateLoad(objects.Sessions, Parts.Settings, TimeProvider.System);
+        _census = new NodeCensus(Parts, peers, log);
         Clock = new ClockRecorder(Parts, MakeClockGuard, log);
         peers.Serve(QuestionKinds.Load, () => new LoadReport
         {
@@ -46,19 +47,7 @@ public sealed class NodeMaintenance
 
     /// <summary>Counts the shards of some partitions, or of all, against the data rows; one census at a time on a node.</summary>
     /// <exception cref="StoreException">The metadata group does not answer, or a census runs already.</exception>
-    public async Task<CensusResult> CensusAsync(uint? from, CancellationToken cancel)
-    {
-        if (Interlocked.Exchange(ref _counting, 1) != 0)
-            throw new StoreException(StoreFailure.Busy, "This node is already running a consistency check; try again later.");
-        try
-        {
-            return await new Census(_peers.Self, Parts.Metadata, Parts.Shards, Parts.Cluster.Require(), from).RunAsync(cancel).ConfigureAwait(false);
-        }
-        finally
-        {
-            Volatile.Write(ref _counting, 0);
-        }
-    }
+    public Task<CensusResult> CensusAsync(uint? from, CancellationToken cancel) => _census.RunAsync(from, cancel);
 
     /// <summary>Asks which disks respond, for a look at damaged and lost data.</summary>
     public Task<LossInspector> InspectLossesAsync(CancellationToken cancel) => LossInspector.OpenAsync(Parts, _log, cancel);

@@ -20,6 +20,7 @@ internal static class QuestionKinds
     public const uint Room = 49;
     public const uint Renew = 50;
     public const uint DiskNews = 51;
+    public const uint Census = 55;
     public const uint CopyTail = 60;
     public const uint CopySnapshot = 61;
     public const uint CopyCount = 62;

@@ -7,7 +7,8 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests;
 
 /// <summary><c>s3d admin census</c> against real processes: it must see what is there, and what is not.</summary>
-public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
+public sealed class CensusSpecs(ITestOutputHelper output)
+    : ClusterSpecs(output, ClusterShape.Three with { Hocon = "predastore.maintenance.census-step-rows = 4" })
 {
     private const int Objects = 12;
 
@@ -31,6 +32,7 @@ public sealed class CensusSpecs(ITestOutputHelper output) : ClusterSpecs(output)
                 && whole.Disks.Sum(disk => disk.Listed) == 3 * Objects,
             TimeSpan.FromSeconds(60), "full width");
         Assert.Equal((Objects, 3 * Objects), (whole.Rows, whole.Present));
+        Assert.DoesNotContain(Cluster.Nodes, node => Cluster.HasLogged(node, "so the partition is repeated"));
 
         await Cluster.KillAsync(3);
         CensusResult without = await Cluster.CensusAsync();
