@@ -299,6 +299,9 @@ public static class Feature
     /// <summary>Requests to other nodes to run the consistency check of a partition.</summary>
     public const uint SpreadCensus = 6;
 
+    /// <summary>The shared setting for the size up to which objects are stored in the metadata.</summary>
+    public const uint InlineSize = 6;
+
     /// <summary>Session tokens have a wrapping key of their own, and those under the key of stored secrets are refused.</summary>
     public const uint SessionTokenKey = 6;
 

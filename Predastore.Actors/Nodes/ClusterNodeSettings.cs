@@ -45,6 +45,9 @@ public sealed record ClusterNodeSettings
     /// <inheritdoc cref="Objects.UploadLimits.CopiesBytesMax"/>
     public int CopiesBytesMax { get; init; } = Objects.UploadLimits.CopiesBytesDefault;
 
+    /// <inheritdoc cref="Objects.ObjectStoreParts.InlineBytesMax"/>
+    public int InlineBytesMax { get; init; } = Shards.Crypto.InlineSealer.BodyBytesMax;
+
     /// <summary>Master key files, the current one first.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }
 

@@ -31,6 +31,9 @@ internal sealed record ObjectLayerBase(
     /// <inheritdoc cref="UploadLimits.CopiesBytesMax"/>
     public int CopiesBytesMax { get; init; } = UploadLimits.CopiesBytesDefault;
 
+    /// <inheritdoc cref="ObjectStoreParts.InlineBytesMax"/>
+    public int InlineBytesMax { get; init; } = InlineSealer.BodyBytesMax;
+
     /// <summary>The feature level that the local replica has applied; 0 without one.</summary>
     public Func<uint> ReplicaLevel { get; init; } = static () => 0;
 }
@@ -62,6 +65,7 @@ internal sealed class ObjectLayer : IDisposable
         Store = new ObjectStore(new ObjectStoreParts(below.Metadata, Proposer, Sessions, Cluster, Keys, uploader, Reads)
         {
             ReplicaLevel = below.ReplicaLevel,
+            InlineBytesMax = below.InlineBytesMax,
         });
         Cluster.IsBehind = view => view.IsBehind(Metadata, Store.FeatureLevel);
         Maintenance = new MaintenanceParts(

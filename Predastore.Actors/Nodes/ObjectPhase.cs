@@ -20,6 +20,7 @@ internal sealed class ObjectPhase
             Fault = fault => ShardFaulted?.Invoke(fault),
             SettingLevels = local.Settings.SettingLevels,
             CopiesBytesMax = local.Settings.CopiesBytesMax,
+            InlineBytesMax = local.Settings.InlineBytesMax,
             IsServing = () => Maintenance is { ClusterServes: true },
             ReplicaLevel = () => local.FeatureLevel,
         });

@@ -13,6 +13,9 @@ internal sealed record ObjectStoreParts(
 {
     /// <summary>Feature level as the replica of this process has applied it: it hears of a higher one before the cluster's rows are read again.</summary>
     public Func<uint> ReplicaLevel { get; init; } = static () => 0;
+
+    /// <summary>The largest new object or part that is stored in its metadata row. Reads do not depend on it.</summary>
+    public int InlineBytesMax { get; init; } = InlineSealer.BodyBytesMax;
 }
 
 /// <summary>The door of this process to buckets and objects. Thread-safe.</summary>
@@ -55,9 +58,9 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     /// <inheritdoc/>
     public async Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
     {
-        byte[] start = new byte[StagedInline.BodyBytesMax + 1];
+        byte[] start = new byte[parts.InlineBytesMax + 1];
         int read = await body.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancel).ConfigureAwait(false);
-        if (read <= StagedInline.BodyBytesMax)
+        if (read <= parts.InlineBytesMax)
             return new StagedInline(bucket, start[..read]);
         return await parts.Uploader.UploadAsync(bucket, new PrefixedStream(start, body), sizeHint, cancel).ConfigureAwait(false);
     }
@@ -186,7 +189,7 @@ internal sealed class ObjectStore(ObjectStoreParts parts) : IReplicationStore
     /// <inheritdoc/>
     public InlineData? TrySeal(BucketRow bucket, ReadOnlySpan<byte> body)
     {
-        if (body.Length > StagedInline.BodyBytesMax)
+        if (body.Length > parts.InlineBytesMax)
             return null;
 
         // No shard bears this id, so it is decided at once.

@@ -73,9 +73,6 @@ internal sealed class StagedShards(
 /// <summary>A small object that will lie in its row. It gets its write id and key when it is committed.</summary>
 internal sealed class StagedInline(BucketRow bucket, byte[] body) : IStagedObject
 {
-    /// <summary>Largest object stored in its row, in bytes.</summary>
-    public const int BodyBytesMax = InlineSealer.BodyBytesMax;
-
     /// <inheritdoc/>
     public long Size => body.Length;
 

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Http.Admin.Rewind;
+using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
 using static Predastore.Host.Config.SettingTypes;
@@ -101,6 +102,13 @@ internal static class NodeSetting
     {
         Default = UploadLimits.CopiesBytesDefault >> 10,
         Help = "Objects up to this size are stored as whole copies instead of erasure-coded shards.",
+    };
+
+    public static readonly SettingRow<int> InlineUpToKib = new(S3, "inline_up_to_kib", Number(0, InlineSealer.BodyBytesMax >> 10))
+    {
+        Default = InlineSealer.BodyBytesMax >> 10,
+        Level = Feature.InlineSize,
+        Help = "Objects up to this size are stored inside the metadata.",
     };
 
     public static readonly SettingRow<int> LifecycleDaySeconds = new(S3, "lifecycle_day_seconds", Number(1, 86_400))

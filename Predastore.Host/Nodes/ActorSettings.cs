@@ -51,6 +51,7 @@ internal static class ActorSettings
             MasterKeyFiles = self.MasterKeyFiles,
             LifecycleDay = TimeSpan.FromSeconds(plan.Of(NodeSetting.LifecycleDaySeconds)),
             CopiesBytesMax = plan.Of(NodeSetting.CopiesUpToKib) << 10,
+            InlineBytesMax = plan.Of(NodeSetting.InlineUpToKib) << 10,
             DiskReserve = plan.Of(NodeSetting.DiskReserve),
             DirectWrites = plan.Of(NodeSetting.DirectWrites),
             ReplicaFolder = plan.Db,

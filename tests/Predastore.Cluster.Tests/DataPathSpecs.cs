@@ -8,10 +8,10 @@ namespace Predastore.Cluster.Tests;
 
 /// <summary>The shared settings that change how objects are stored and fetched reach the nodes.</summary>
 public sealed class DataPathSpecs(ITestOutputHelper output)
-    : ClusterSpecs(output, ClusterShape.Three with { PlainReadsPort = PlainPort, S3Settings = "copies_up_to_kib = 16" })
+    : ClusterSpecs(output, ClusterShape.Three with { PlainReadsPort = PlainPort, S3Settings = Limits })
 {
     private const int PlainPort = 6669;
-    private const string Bucket = "data-path";
+    private const string Bucket = "data-path", Limits = "copies_up_to_kib = 16\ninline_up_to_kib = 1";
 
     [Fact]
     public Task Nodes_should_store_copies_up_to_their_limit_and_fetch_over_their_plain_port() => Cluster.RunAsync(async () =>
@@ -19,13 +19,13 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
         await Cluster.Client(1).PutBucketAsync(Bucket);
         foreach (int node in Cluster.Nodes)
             await Cluster.WaitStoppableAsync(node, System.Net.HttpStatusCode.OK);
-        byte[][] objects = [await PutAsync(16 << 10), await PutAsync((16 << 10) + 1), await PutAsync(3 << 20)];
+        byte[][] objects = await Task.WhenAll(new[] { 1024, 1025, 16 << 10, (16 << 10) + 1, 3 << 20 }.Select(PutAsync));
 
         await ReadAllAsync(objects, Cluster.Nodes);
 
         int[] dataShards = [.. Cluster.Nodes.SelectMany(node => LiveExtents.Of(Cluster.Files.StorageFolder(node)))
             .Select(extent => (int)extent.Header.Shard.K).Order()];
-        Assert.Equal([1, 1, 2, 2, 2, 2, 2, 2], dataShards);
+        Assert.Equal([1, 1, 1, 1, 2, 2, 2, 2, 2, 2], dataShards);
         Assert.Contains(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections(), connection =>
             connection is { State: TcpState.Established, RemoteEndPoint.Port: PlainPort }
             && Cluster.Nodes.Any(node => Cluster.Address(node) == connection.RemoteEndPoint.Address.MapToIPv4().ToString()));

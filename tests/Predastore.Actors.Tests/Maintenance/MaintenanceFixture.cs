@@ -42,7 +42,7 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
     /// <param name="places">Large pieces that downloads may hold: without any, they read small ones.</param>
     public MaintenanceFixture(
         int k, int m, int storages, int inRing = 0, string? folder = null, MaintenanceSettings? settings = null,
-        int places = 64)
+        int places = 64, int inlineBytesMax = InlineSealer.BodyBytesMax)
     {
         _places = places;
         Stores = new MemoryStores(folder) { Refused = id => _refused[id] = Time.GetTimestamp() };
@@ -69,7 +69,10 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
             Away = new AwayClock(IsUsable, Time),
         };
         Store = new ObjectStore(new ObjectStoreParts(
-            Metadata, _gateProposer, _gate, _view, Keys, Uploader(_gate), Reads()));
+            Metadata, _gateProposer, _gate, _view, Keys, Uploader(_gate), Reads())
+        {
+            InlineBytesMax = inlineBytesMax,
+        });
         _work = NewWork();
         Bucket = NewBucket("bucket");
     }
