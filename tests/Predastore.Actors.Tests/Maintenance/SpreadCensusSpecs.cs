@@ -47,7 +47,8 @@ public sealed class SpreadCensusSpecs
 
         CensusResult whole = await new Census(1, fixture.Metadata, fixture.Stores, cluster).RunAsync(default);
         Assert.Equal(1, whole.Missing);
-        Assert.Equal(JsonSerializer.Serialize(whole with { Seconds = 0 }), JsonSerializer.Serialize(sum with { Seconds = 0 }));
+        Assert.Equal(
+            JsonSerializer.Serialize(whole with { Seconds = sum.Seconds, GivenUp = ~0L }), JsonSerializer.Serialize(sum));
         Assert.Superset(new HashSet<uint> { 1, 2, does == "works" ? 3u : 2u }, nodes.ToHashSet());
 
         CensusWorker Worker(uint node)
@@ -64,7 +65,9 @@ public sealed class SpreadCensusSpecs
             {
                 (3, "fails") => throw new StoreException(StoreFailure.Unavailable, "no quorum"),
                 (3, "lacks a disk") => result with { Rows = 1000, Disks = [.. result.Disks.Skip(1)] },
-                _ => result,
+
+                // One bit for each partition, so that an empty one is missed too.
+                _ => result with { GivenUp = 1L << (int)partition },
             };
         }
 

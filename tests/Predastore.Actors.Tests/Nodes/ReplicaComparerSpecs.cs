@@ -53,9 +53,9 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
     public async Task Pass_should_find_a_difference_in_any_object()
     {
         // Some of the ranges begin or end with the object.
-        foreach (int differs in Enumerable.Range(Objects - 8, 8))
+        foreach (int differs in Enumerable.Range(0, 6))
         {
-            using var specs = new ReplicaComparerSpecs();
+            using var specs = new ReplicaComparerSpecs { _rangeBytes = 250 };
             specs.Fill(differs: differs);
             await specs.SettleAsync(1, 2, 3);
             Assert.Equal([3u], specs.Row.Divergence?.Nodes);
