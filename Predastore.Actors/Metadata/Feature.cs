@@ -338,6 +338,9 @@ public static class Feature
     /// <summary>Nodes store a history of figures, and ask each other for it and for the files of a support archive.</summary>
     public const uint Diagnostics = 6;
 
+    /// <summary>The leader hands the data transfers of replication and migration to the storage nodes.</summary>
+    public const uint Transfers = 6;
+
     /// <summary>A hybrid clock that is far ahead can be reset.</summary>
     public const uint StampReset = 6;
 

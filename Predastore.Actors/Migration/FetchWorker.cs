@@ -9,7 +9,7 @@ namespace Predastore.Actors.Migration;
 /// The background job that copies data. The scan imports only metadata, and leaves a pending fetch for each version whose data or
 /// headers are missing. A version that fails backs off on its own and is retried indefinitely, so it never blocks the others.
 /// </summary>
-internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fetcher, TimeProvider time)
+internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fetcher, FetchTransfers transfers, TimeProvider time)
 {
     // Stored in the migration's row, where a later pass recognizes its own error by this prefix.
     private const string CopyFailed = "The copy failed.";
@@ -101,7 +101,7 @@ internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fet
         {
             Task fetch = row.Remote is null
                 ? fetcher.ReadHeadersAsync(source, listed, cancel)
-                : fetcher.FetchDataAsync(source, listed, bytes => ThrottleAsync(source, bytes, stopWaiting), cancel);
+                : transfers.FetchDataAsync(source, listed, WaitForBandwidthAsync, cancel);
             await fetch.ConfigureAwait(false);
         }
         catch (RemoteStoreException error) when (error.Fault != RemoteStoreFault.Unusable)
@@ -109,6 +109,12 @@ internal sealed class FetchWorker(MigrationMetadata metadata, VersionFetcher fet
             // Until all keys are reconciled, the scan removes a version that is gone, so it is no failure.
             if (error.Fault != RemoteStoreFault.Gone || source.Migration.Reconciled)
                 await fetcher.RecordFailureAsync(source, listed, pending, error.Message, cancel).ConfigureAwait(false);
+        }
+
+        async Task WaitForBandwidthAsync(long bytes, CancellationToken transferEnded)
+        {
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(stopWaiting, transferEnded);
+            await ThrottleAsync(source, bytes, linked.Token).ConfigureAwait(false);
         }
     }
 

@@ -1,6 +1,7 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Transfers;
 
 namespace Predastore.Actors.Migration;
 
@@ -21,16 +22,20 @@ public sealed class MigrationService
     /// <param name="store">The store of this node.</param>
     /// <param name="open">Creates the client for a new or changed remote.</param>
     /// <param name="time">The clock.</param>
-    public MigrationService(IObjectStore store, Func<RemoteRow, IMigrationSource> open, TimeProvider time)
+    /// <param name="nodes">The nodes that share the copying of data; null if this node copies all of it.</param>
+    public MigrationService(
+        IObjectStore store, Func<RemoteRow, IMigrationSource> open, TimeProvider time, ITransferNodes? nodes = null)
     {
         var metadata = new MigrationMetadata(store, open);
         var scan = new KeyScan(metadata);
         var fetcher = new VersionFetcher(metadata, time);
+        var transfers = new FetchTransfers(metadata, fetcher, nodes, time);
+        nodes?.Serve(TransferKind.Fetch, transfers.RunAsync);
         Store = new MigratingStore(store, new ReadThrough(metadata, scan, fetcher, time));
         Jobs =
         [
             JobOf("walk of moves", new ScanWorker(metadata, scan, time).RunAsync),
-            JobOf("copy of moves", new FetchWorker(metadata, fetcher, time).RunAsync),
+            JobOf("copy of moves", new FetchWorker(metadata, fetcher, transfers, time).RunAsync),
         ];
     }
 

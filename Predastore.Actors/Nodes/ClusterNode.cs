@@ -9,6 +9,7 @@ using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
+using Predastore.Actors.Transfers;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
@@ -43,6 +44,7 @@ public sealed class ClusterNode : IAsyncDisposable
         DiskChanges = new DiskChanges(Disks, peers);
         Space = new NodeSpace(local.Disk, Disks, replica, peers, network.Service);
         Diagnostics = new NodeDiagnostics(peers);
+        Transfers = new NodeTransfers(peers, network.Service, local.Logger, local.Stopping);
         Wakeups = new DriveWakeups(
             () => Disks.Directories, replica?.Raft.Settings.DataPath, folder => MountTable.Read().FileSystemOf(folder));
         _rewind = new NodeRewind(layer, peers, network.Service, local.Logger, local.Stopping);
@@ -84,6 +86,9 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="NodeDiagnostics"/>
     public NodeDiagnostics Diagnostics { get; }
+
+    /// <inheritdoc cref="ITransferNodes"/>
+    public ITransferNodes Transfers { get; }
 
     /// <inheritdoc cref="DriveWakeups"/>
     public DriveWakeups Wakeups { get; }

@@ -26,6 +26,12 @@ internal static partial class Log
     [LoggerMessage(6, LogLevel.Debug, "A request from node {Node} failed: {Why}")]
     public static partial void PeerFailed(ILogger log, uint node, string why);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Node {Node} has failed to transfer data for the remote {Remote}, so the other nodes take its share "
+            + "for {Seconds} s: {Why}")]
+    public static partial void TransfersSuspended(ILogger log, uint node, string remote, long seconds, string why);
+
     [LoggerMessage(7, LogLevel.Warning, "Rebuilding the index of disk {StorageId} from its segments: {Why}")]
     public static partial void IndexLost(ILogger log, uint storageId, string why);
 

@@ -95,9 +95,12 @@ internal sealed class NodePeers(uint self, IReadOnlyDictionary<uint, Peer> peers
 
     /// <summary>Sends bytes and returns the answer. The caller bounds the time.</summary>
     public async Task<byte[]> SendAsync(uint node, uint kind, ReadOnlyMemory<byte> payload, CancellationToken cancel)
-    {
-        if (!peers.TryGetValue(node, out Peer? peer))
-            throw new TransportException($"node {node} has no data plane");
-        return (await client.SendMessageAsync(peer, kind, payload, cancel).ConfigureAwait(false)).ToArray();
-    }
+        => (await client.SendMessageAsync(PeerOf(node), kind, payload, cancel).ConfigureAwait(false)).ToArray();
+
+    /// <summary>Begins a message that is streamed in both directions. The caller bounds the time.</summary>
+    public ValueTask<MessageExchange> OpenAsync(uint node, uint kind, CancellationToken cancel)
+        => client.OpenMessageAsync(PeerOf(node), kind, cancel);
+
+    private Peer PeerOf(uint node)
+        => peers.TryGetValue(node, out Peer? peer) ? peer : throw new TransportException($"node {node} has no data plane");
 }

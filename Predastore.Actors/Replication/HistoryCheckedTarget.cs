@@ -25,9 +25,9 @@ public sealed class HistoryCheckedTarget(
     public async Task<DeliveryResult> DeliverAsync(
         ReplicationView view, IReadOnlyList<BacklogVersion> rows, CancellationToken cancel)
     {
-        var carrier = new TokenCarrier(_history, peer, view);
-        DeliveryResult delivered = await new PeerDelivery(store, carrier, keys, view, cancel).RunAsync(rows)
-            .ConfigureAwait(false);
+        var carrier = new TokenCarrier(_history, view);
+        DeliveryResult delivered = await new PeerDelivery(store, peer, keys, view, cancel) { Carrier = carrier }
+            .RunAsync(rows).ConfigureAwait(false);
         return delivered with { ConfirmAsync = carrier.AfterDeliveryAsync };
     }
 

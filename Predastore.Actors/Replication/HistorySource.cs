@@ -90,13 +90,13 @@ internal sealed class HistorySource(IObjectStore store, RemoteRow remote, IRepli
     /// <summary>Sends an offer with a token. The response is null if the target has not accepted the token.</summary>
     /// <returns>Also the commit of the confirmation, false if it fails. Only the acknowledgement waits for it.</returns>
     public async Task<(ReplicationResponse? Response, Task<bool> Confirmation)> CarryAsync(
-        LinkOffer offer, HistoryRow row, CancellationToken cancel)
+        LinkOffer offer, HistoryRow row, Func<ReplicationRequest, Task<ReplicationResponse>> send)
     {
         Interlocked.Increment(ref _carriedInFlight);
         try
         {
             var request = new ReplicationRequest { Offer = offer, Token = row.Token };
-            return await peer.CallAsync(request, null, cancel).ConfigureAwait(false) is { History: { } held } response
+            return await send(request).ConfigureAwait(false) is { History: { } held } response
                 ? (response, ConfirmCarriedAsync(row, held))
                 : (null, Task.FromResult(true));
         }

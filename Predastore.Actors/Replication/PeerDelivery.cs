@@ -1,7 +1,6 @@
-using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Shards.Codec;
+using Predastore.Actors.Transfers;
 
 namespace Predastore.Actors.Replication;
 
@@ -12,10 +11,15 @@ namespace Predastore.Actors.Replication;
 internal sealed class PeerDelivery(
     IReplicationStore store, IReplicationPeer peer, IReplicationKeyring keys, ReplicationView view, CancellationToken cancel)
 {
-    private const int ConcurrentReads = 8;
+    public const int ConcurrentReads = 8;
+
+    // A worker sends a batch in one offer. A larger batch, which has many versions of one key, stays with this node.
+    private const int WorkerOfferBytesMax = ReplicationLimits.BodiesBytesMax / 4 * 3;
 
     private readonly List<AcknowledgedEntry> _acknowledged = [];
     private PeerMark? _peer;
+
+    public TokenCarrier? Carrier { get; init; }
 
     public async Task<DeliveryResult> RunAsync(IReadOnlyList<BacklogVersion> rows)
     {
@@ -61,6 +65,8 @@ internal sealed class PeerDelivery(
     // Returns the items whose data the target asks for.
     private async Task<List<Item>> OfferAsync(List<Item> items, Func<Item, bool> includesData)
     {
+        if (await TryOfferOnWorkerAsync(items, includesData).ConfigureAwait(false) is { } wantedOfWorker)
+            return wantedOfWorker;
         (List<Item> wanted, List<Item> batch, long bytes) = ([], [], 0);
         foreach (Item[] group in items.Chunk(ConcurrentReads))
         {
@@ -72,42 +78,69 @@ internal sealed class PeerDelivery(
             if (batch.Count == 0 || (bytes <= ReplicationLimits.BodiesBytesMax / 2 && group[^1] != items[^1]))
                 continue;
             await view.ThrottleAsync(bytes, cancel).ConfigureAwait(false);
-            var offer = new LinkOffer { Head = view.Head, Items = { batch.Select(item => item.Offered) } };
-            ReplicationResponse response = await CallAsync(new ReplicationRequest { Offer = offer }, null, batch.Count)
-                .ConfigureAwait(false);
-            foreach ((Item item, MergeOutcome outcome) in batch.Zip(response.Outcomes))
-            {
-                item.Offered.ClearBody();
-                if (!TryAcknowledge(item, outcome))
-                    wanted.Add(item);
-            }
-
+            wanted.AddRange(await SendOfferAsync(batch, SendAsync).ConfigureAwait(false));
             (batch, bytes) = ([], 0);
         }
 
         return wanted;
     }
 
-    private async Task AddBodyAsync(Item item)
+    // Returns null if this node must send the items itself. Only then can a version that is unreadable fail alone.
+    private async Task<List<Item>?> TryOfferOnWorkerAsync(List<Item> items, Func<Item, bool> includesData)
     {
-        if (item.Row.Version is not { Size: > 0 } row)
-            return;
-        byte[] body = await new StoredVersion(store, view.Bucket!, row).ReadAsync(cancel).ConfigureAwait(false);
-        (item.Offered.Body, item.Offered.Crc) = (
-            UnsafeByteOperations.UnsafeWrap(body), Checksums.Compute(CrcKind.Crc64Nvme, body));
+        Dictionary<int, VersionRow> versions = items.Index()
+            .Where(one => one.Item.Row.Version is { Size: > 0 } && includesData(one.Item))
+            .ToDictionary(one => one.Index, one => one.Item.Row.Version);
+        long bytes = versions.Values.Sum(row => StoredBytes.CountOf(row));
+
+        // Inline data is part of the metadata, and would only take a detour.
+        long storedBytes = versions.Values.Where(row => row.Inline is null).Sum(row => StoredBytes.CountOf(row));
+        if (bytes > WorkerOfferBytesMax || view.AssignTransfer(storedBytes) is not { } transfer)
+            return null;
+        await view.ThrottleAsync(bytes, cancel).ConfigureAwait(false);
+        try
+        {
+            return await SendOfferAsync(items, request => PeerTransfers.CallAsync(transfer, view, request, versions, cancel))
+                .ConfigureAwait(false);
+        }
+        catch (TransferException)
+        {
+            return null;
+        }
     }
+
+    // Returns the items whose data the target asks for.
+    private async Task<List<Item>> SendOfferAsync(List<Item> batch, Func<ReplicationRequest, Task<ReplicationResponse>> send)
+    {
+        var offer = new LinkOffer { Head = view.Head, Items = { batch.Select(item => item.Offered) } };
+        ReplicationResponse response = await CallAsync(new ReplicationRequest { Offer = offer }, batch.Count, send)
+            .ConfigureAwait(false);
+        List<Item> wanted = [];
+        foreach ((Item item, MergeOutcome outcome) in batch.Zip(response.Outcomes))
+        {
+            item.Offered.ClearBody();
+            if (!TryAcknowledge(item, outcome))
+                wanted.Add(item);
+        }
+
+        return wanted;
+    }
+
+    private Task AddBodyAsync(Item item) => item.Row.Version is { Size: > 0 } row
+        ? new StoredVersion(store, view.Bucket!, row).AddBodyAsync(item.Offered, cancel)
+        : Task.CompletedTask;
 
     private async Task SendLargeAsync(Item item)
     {
         var offer = new LinkOffer { Head = view.Head, Items = { item.Offered } };
-        ReplicationResponse reply = await CallAsync(new ReplicationRequest { Offer = offer }, null, 1).ConfigureAwait(false);
+        ReplicationResponse reply = await CallAsync(new() { Offer = offer }, 1, SendAsync).ConfigureAwait(false);
         if (TryAcknowledge(item, reply.Outcomes[0]))
             return;
         var stored = new StoredVersion(store, view.Bucket!, item.Row.Version);
         var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered, UploadId = reply.Outcomes[0].UploadId };
         if (bytes.UploadId.IsEmpty)
         {
-            TryAcknowledge(item, await StreamAsync(stored, bytes).ConfigureAwait(false));
+            TryAcknowledge(item, await StreamAsync(item.Row.Version, bytes).ConfigureAwait(false));
             return;
         }
 
@@ -116,7 +149,8 @@ internal sealed class PeerDelivery(
         {
             if (uploaded.Contains(part.Number))
                 continue;
-            MergeOutcome outcome = await StreamAsync(stored, new ReplicationBytes(bytes) { Part = part }).ConfigureAwait(false);
+            MergeOutcome outcome = await StreamAsync(item.Row.Version, new ReplicationBytes(bytes) { Part = part })
+                .ConfigureAwait(false);
             if (outcome.Merged != Merged.WantsBytes)
             {
                 TryAcknowledge(item, outcome);
@@ -125,23 +159,43 @@ internal sealed class PeerDelivery(
         }
 
         // A request with an upload and no part completes the upload.
-        ReplicationResponse completed = await CallAsync(new ReplicationRequest { Bytes = bytes }, null, 1).ConfigureAwait(false);
+        ReplicationResponse completed = await CallAsync(new() { Bytes = bytes }, 1, SendAsync).ConfigureAwait(false);
         TryAcknowledge(item, completed.Outcomes[0]);
     }
 
-    private Task<MergeOutcome> StreamAsync(StoredVersion stored, ReplicationBytes bytes) => stored.UseAsync(
-        bytes.Part?.Number ?? 0, 0, long.MaxValue,
-        async (data, length, _) =>
-        {
-            using var body = new ReplicationBody(data, view.ThrottleAsync);
-            var request = new ReplicationRequest { Bytes = bytes, BodyBytes = (ulong)length + ReplicationBody.TrailerBytes };
-            return (await CallAsync(request, body, 1).ConfigureAwait(false)).Outcomes[0];
-        },
-        cancel);
-
-    private async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, int outcomes)
+    private async Task<MergeOutcome> StreamAsync(VersionRow row, ReplicationBytes bytes)
     {
-        ReplicationResponse response = await PeerTarget.CallAsync(peer, request, body, cancel).ConfigureAwait(false);
+        ReplicationResponse response = await CallAsync(new() { Bytes = bytes }, 1, SendWithDataAsync).ConfigureAwait(false);
+        return response.Outcomes[0];
+
+        async Task<ReplicationResponse> SendWithDataAsync(ReplicationRequest request)
+        {
+            try
+            {
+                if (view.AssignTransfer(StoredBytes.CountOf(row, bytes.Part)) is { } transfer)
+                {
+                    return await PeerTransfers.CallAsync(transfer, view, request, new() { [0] = row }, cancel)
+                        .ConfigureAwait(false);
+                }
+            }
+            catch (TransferException)
+            {
+                // The target tolerates a repeated request.
+            }
+
+            return await new StoredVersion(store, view.Bucket!, row).SendAsync(peer, request, view.ThrottleAsync, cancel)
+                .ConfigureAwait(false);
+        }
+    }
+
+    private Task<ReplicationResponse> SendAsync(ReplicationRequest request) => peer.CallAsync(request, null, cancel);
+
+    private async Task<ReplicationResponse> CallAsync(
+        ReplicationRequest request, int outcomes, Func<ReplicationRequest, Task<ReplicationResponse>> send)
+    {
+        ReplicationResponse response = await (Carrier?.CallAsync(request, send, cancel) ?? send(request)).ConfigureAwait(false);
+        if (response.Error is { } error)
+            throw new ReplicationException(error);
 
         // What an earlier response has confirmed is valid only for the target that sent it.
         if (response.Outcomes.Count != outcomes || response.Peer is null || !response.Peer.Equals(_peer ??= response.Peer))

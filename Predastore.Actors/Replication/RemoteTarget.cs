@@ -1,13 +1,15 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Transfers;
 
 namespace Predastore.Actors.Replication;
 
 /// <summary>
 /// A remote, with the concurrency and bandwidth limits that all its streams share. The limits survive a change of its row.
 /// </summary>
-internal sealed class RemoteTarget(RemoteRow row, IReplicationTarget target, RemoteTarget? previous, TimeProvider time)
+internal sealed class RemoteTarget(
+    RemoteRow row, IReplicationTarget target, RemoteTarget? previous, ITransferNodes? nodes, TimeProvider time)
 {
     private readonly TokenBucket _bandwidth = previous?._bandwidth ?? new TokenBucket(time);
 
@@ -20,6 +22,9 @@ internal sealed class RemoteTarget(RemoteRow row, IReplicationTarget target, Rem
 
     /// <summary>Limits the large versions in flight.</summary>
     public Permits LargeTransfers { get; } = previous?.LargeTransfers ?? new Permits(8);
+
+    /// <summary>A change of the row ends the suspensions of nodes, because it may have removed their cause.</summary>
+    public TransferDispatcher? Transfers { get; } = nodes is null ? null : new TransferDispatcher(nodes, row.Name, time);
 
     public Task ThrottleAsync(long bytes, CancellationToken cancel) => _bandwidth.TakeAsync(bytes, row.BytesPerSecond, cancel);
 }

@@ -25,7 +25,8 @@ internal sealed class ReplicationMetadata(ReplicationSender sender, ulong id)
         }
 
         RemoteTarget remote = sender.RemoteOf(view.Remote);
-        return new ReplicationRead(view with { ThrottleAsync = remote.ThrottleAsync }, remote, page);
+        view = view with { ThrottleAsync = remote.ThrottleAsync, Transfers = remote.Transfers };
+        return new ReplicationRead(view, remote, page);
     }
 
     public Task<CommandResult> ChangeAsync(ChangeLink change, CancellationToken cancel)

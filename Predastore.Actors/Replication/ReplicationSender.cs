@@ -1,6 +1,7 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Transfers;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Replication;
@@ -30,6 +31,9 @@ public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, I
         Tolerates = error => error is StoreException,
     };
 
+    /// <summary>The nodes that share the sending of data; null if this node sends all of it.</summary>
+    public ITransferNodes? Nodes { get; init; }
+
     /// <summary>The target for a remote. It is recreated when the remote's row has changed.</summary>
     /// <exception cref="ReplicationException">It cannot be created.</exception>
     public IReplicationTarget TargetOf(RemoteRow remote) => RemoteOf(remote).Target;
@@ -45,7 +49,7 @@ public sealed class ReplicationSender(IReplicationStore store, Func<RemoteRow, I
         lock (_remotes)
         {
             if (!_remotes.TryGetValue(row.Name, out RemoteTarget? remote) || !remote.Row.Equals(row))
-                _remotes[row.Name] = remote = new RemoteTarget(row, open(row), remote, time);
+                _remotes[row.Name] = remote = new RemoteTarget(row, open(row), remote, Nodes, time);
             return remote;
         }
     }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Transfers;
 
 namespace Predastore.Actors.Replication;
 
@@ -13,6 +14,9 @@ public sealed record ReplicationView(
 {
     /// <summary>Waits until the bandwidth limit of the remote allows that many bytes to be sent.</summary>
     public Func<long, CancellationToken, Task> ThrottleAsync { get; init; } = static (_, _) => Task.CompletedTask;
+
+    /// <summary>Spreads the data over the storage nodes; null if this node sends all of it.</summary>
+    public TransferDispatcher? Transfers { get; init; }
 
     /// <summary>True once the worker starts no more batches, because another stream is waiting.</summary>
     public Func<bool> IsYielding { get; init; } = static () => false;
@@ -53,6 +57,13 @@ public sealed record ReplicationView(
         long untilMs = mayBeDeletedAgain ? Math.Min(entry.SinceMs, ReadMs) : ReadMs;
         return new() { Key = entry.Key, Slot = entry.Slot, Last = entry.Last, ReadMs = untilMs, Error = error };
     }
+
+    /// <summary>Returns null if this node sends the bytes itself.</summary>
+    internal Transfer? AssignTransfer(long bytes)
+        => Bucket is null ? null : Transfers?.Assign(bytes, ThrottleAsync, Transfer.AheadBytesOf(Remote.BytesPerSecond));
+
+    /// <summary>What another node needs of the source bucket to read its data.</summary>
+    internal BucketRow BucketForWorker() => new() { Name = Bucket!.Name, Id = Bucket.Id, Keys = { Bucket.Keys } };
 
     internal static ReplicationView Of(QueryResult page, ReplicationStreamRow stream, BucketRow? bucket, long readMs)
     {

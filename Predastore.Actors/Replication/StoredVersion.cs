@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Shards.Codec;
@@ -31,6 +32,26 @@ internal sealed class StoredVersion(IReplicationStore store, BucketRow bucket, V
     public async Task<byte[]> ReadAsync(CancellationToken cancel) => row.Inline is { } inline
         ? store.Open(bucket, inline)
         : await UseAsync(0, 0, long.MaxValue, ReadAllAsync, cancel).ConfigureAwait(false);
+
+    /// <summary>Puts the data of a small single-part version into its offer.</summary>
+    public async Task AddBodyAsync(OfferedVersion item, CancellationToken cancel)
+    {
+        byte[] body = await ReadAsync(cancel).ConfigureAwait(false);
+        (item.Body, item.Crc) = (UnsafeByteOperations.UnsafeWrap(body), Checksums.Compute(CrcKind.Crc64Nvme, body));
+    }
+
+    /// <summary>Sends a <see cref="ReplicationBytes"/> request, with the data of the version or part as its body.</summary>
+    public Task<ReplicationResponse> SendAsync(
+        IReplicationPeer peer, ReplicationRequest request, Func<long, CancellationToken, Task> throttle, CancellationToken cancel)
+        => UseAsync(
+            request.Bytes.Part?.Number ?? 0, 0, long.MaxValue,
+            async (data, length, token) =>
+            {
+                using var body = new ReplicationBody(data, throttle);
+                request.BodyBytes = (ulong)length + ReplicationBody.TrailerBytes;
+                return await peer.CallAsync(request, body, token).ConfigureAwait(false);
+            },
+            cancel);
 
     /// <summary>The checksum of a piece.</summary>
     public Task<ulong> CrcAsync(uint part, uint piece, CancellationToken cancel) => UseAsync(

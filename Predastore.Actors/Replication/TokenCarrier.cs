@@ -3,21 +3,22 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Replication;
 
 /// <summary>
-/// The connection of one delivery. Its first request, which is an offer, carries the token of the rollback check, so the check
-/// costs no round trip. If the target does not accept the token, an exchange comes first. One request at a time.
+/// The rollback check of one delivery. Its first request, which is an offer, carries the token, so the check costs no round trip.
+/// If the target does not accept the token, an exchange comes first. One request at a time.
 /// </summary>
-internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer, ReplicationView view) : IReplicationPeer
+internal sealed class TokenCarrier(HistorySource history, ReplicationView view)
 {
     private Task<bool> _confirmation = Task.FromResult(true);
     private bool _isChecked;
 
-    public async Task<ReplicationResponse> CallAsync(ReplicationRequest request, Stream? body, CancellationToken cancel)
+    public async Task<ReplicationResponse> CallAsync(
+        ReplicationRequest request, Func<ReplicationRequest, Task<ReplicationResponse>> send, CancellationToken cancel)
     {
         ReplicationResponse? response = null;
         try
         {
             if (!_isChecked && await history.TokenToCarryAsync(view, cancel).ConfigureAwait(false) is { } row)
-                (response, _confirmation) = await history.CarryAsync(request.Offer, row, cancel).ConfigureAwait(false);
+                (response, _confirmation) = await history.CarryAsync(request.Offer, row, send).ConfigureAwait(false);
             if (!_isChecked && response is null)
                 await history.BeforeSendingAsync(view.Head, cancel).ConfigureAwait(false);
         }
@@ -29,7 +30,7 @@ internal sealed class TokenCarrier(HistorySource history, IReplicationPeer peer,
         }
 
         _isChecked = true;
-        return response ?? await peer.CallAsync(request, body, cancel).ConfigureAwait(false);
+        return response ?? await send(request).ConfigureAwait(false);
     }
 
     /// <inheritdoc cref="HistorySource.AfterDeliveryAsync"/>

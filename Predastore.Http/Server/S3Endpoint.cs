@@ -101,7 +101,9 @@ public sealed class S3Endpoint : IAsyncDisposable
         SiteService? site = options.Site is { } ofSite ? new SiteService(ofSite.PartsOf(gate)) : null;
         if (site is not null)
             gate.RequireWritableSiteAsync = site.RefuseEarlyAsync;
-        ReplicationService? ends = options.LinkStore is { } linkStore ? new ReplicationService(gate, linkStore, site is null ? null : site.Sender.WithSettingsFirst) : null;
+        ReplicationService? ends = options.LinkStore is { } linkStore
+            ? new ReplicationService(gate, linkStore, options.Transfers, site is null ? null : site.Sender.WithSettingsFirst)
+            : null;
         options.LinkStore?.Audit.NotePublicAcl = gate.PublicAcls.NoteIncoming;
         gate.LinkTargets = ends is null ? null : ends.Sender.TargetOf;
         var linkDoor = new ReplicationEndpoint(

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Tracing;
+using Predastore.Actors.Transfers;
 using Predastore.Http.Admin;
 using Predastore.Http.Console;
 using Predastore.Http.Identity.Vault;
@@ -75,6 +76,9 @@ public sealed record S3EndpointOptions : GateOptions
 
     /// <summary>The store for replication; null for a gate that neither sends nor takes any.</summary>
     public IReplicationStore? LinkStore { get; init; }
+
+    /// <summary>The nodes that share the sending of replicas; null if this node sends all of them.</summary>
+    public ITransferNodes? Transfers { get; init; }
 
     /// <summary>Null for a gate that knows no second site.</summary>
     public SiteOptions? Site { get; init; }

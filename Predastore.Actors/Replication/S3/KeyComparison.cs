@@ -257,7 +257,7 @@ internal sealed class KeyComparison(S3TargetKey key, List<BacklogVersion> rows, 
         for (ulong offset = 0; offset < version.Size; offset += ReadBytesMax)
         {
             await using Stream source = await PlaintextStream.OpenAsync(
-                Context, version, offset, Math.Min(ReadBytesMax, version.Size - offset), isThrottled: false)
+                Context.Source, version, offset, Math.Min(ReadBytesMax, version.Size - offset), isThrottled: false)
                 .ConfigureAwait(false);
             await AppendAsync(source, isThrottled: false).ConfigureAwait(false);
         }

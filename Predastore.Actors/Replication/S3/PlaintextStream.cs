@@ -10,16 +10,16 @@ namespace Predastore.Actors.Replication.S3;
 /// A byte range of the plaintext of a version at the source. An open read holds up garbage collection, so each part is opened
 /// separately. Throws <see cref="S3TargetRefusalException"/> if the data is corrupt or its key is missing.
 /// </summary>
-internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled) : ForwardStream
+internal sealed class PlaintextStream(PlaintextSource source, bool isThrottled) : ForwardStream
 {
-    private Stream _source = Null;
+    private Stream _bytes = Null;
     private IObjectReader? _reader;
     private InnerKey? _key;
 
     public static async Task<Stream> OpenAsync(
-        S3TargetContext context, VersionRow version, ulong offset, ulong length, bool isThrottled)
+        PlaintextSource source, VersionRow version, ulong offset, ulong length, bool isThrottled)
     {
-        var bytes = new PlaintextStream(context, isThrottled);
+        var bytes = new PlaintextStream(source, isThrottled);
         try
         {
             if (length > 0)
@@ -36,10 +36,10 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
     }
 
     public static async Task<byte[]> HashAsync(
-        S3TargetContext context, VersionRow version, ulong offset, ulong length, HashAlgorithmName hash)
+        PlaintextSource source, VersionRow version, ulong offset, ulong length, HashAlgorithmName hash)
     {
-        await using Stream bytes = await OpenAsync(context, version, offset, length, isThrottled: false).ConfigureAwait(false);
-        return await CryptographicOperations.HashDataAsync(hash, bytes, context.Cancel).ConfigureAwait(false);
+        await using Stream bytes = await OpenAsync(source, version, offset, length, isThrottled: false).ConfigureAwait(false);
+        return await CryptographicOperations.HashDataAsync(hash, bytes, source.Cancel).ConfigureAwait(false);
     }
 
     /// <summary>Throws unless a query result refers to this version.</summary>
@@ -55,9 +55,9 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
     {
         try
         {
-            int count = await _source.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+            int count = await _bytes.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
             if (isThrottled && count > 0)
-                await context.View.ThrottleAsync(count, cancellationToken).ConfigureAwait(false);
+                await source.ThrottleAsync(count, cancellationToken).ConfigureAwait(false);
             return count;
         }
         catch (StoreException error) when (RefusalOf(error) is { } refusal)
@@ -68,7 +68,7 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
 
     public override async ValueTask DisposeAsync()
     {
-        await _source.DisposeAsync().ConfigureAwait(false);
+        await _bytes.DisposeAsync().ConfigureAwait(false);
         if (_reader is not null)
             await _reader.DisposeAsync().ConfigureAwait(false);
         _key?.Dispose();
@@ -84,26 +84,31 @@ internal sealed class PlaintextStream(S3TargetContext context, bool isThrottled)
 
     private async Task StartAsync(VersionRow version, ulong offset, ulong length)
     {
-        if (version is { Inline: not null, InnerSeal: null } && context.View.Bucket is { } bucket
+        if (version is { Inline: not null, InnerSeal: null } && source.Bucket is { } bucket
             && bucket.Keys.Any(one => one.KeyVersion == version.Inline.Key.KeyVersion))
         {
-            _source = new MemoryStream(context.Store.Open(bucket, version.Inline), (int)offset, (int)length);
+            _bytes = new MemoryStream(source.Store.Open(bucket, version.Inline), (int)offset, (int)length);
             return;
         }
 
         if (version.InnerSeal is { } seal)
-            _key = await context.Keys.OpenAsync(seal, context.Cancel).ConfigureAwait(false);
+            _key = await source.Keys.OpenAsync(seal, source.Cancel).ConfigureAwait(false);
         var query = new GetVersion
         {
-            Bucket = context.View.Stream.Bucket,
+            Bucket = source.BucketName,
             Key = version.Key,
             VersionId = VersionId.Format(version),
             Offset = offset,
         };
-        _reader = await context.Store.OpenAsync(query, context.Cancel).ConfigureAwait(false);
+        _reader = await source.Store.OpenAsync(query, source.Cancel).ConfigureAwait(false);
         RequireSame(version, _reader.Version);
         _reader.Key = _key;
-        await _reader.StartAsync((long)offset, (long)length, context.Cancel).ConfigureAwait(false);
-        _source = new ObjectBodyStream(_reader, context.Cancel);
+        await _reader.StartAsync((long)offset, (long)length, source.Cancel).ConfigureAwait(false);
+        _bytes = new ObjectBodyStream(_reader, source.Cancel);
     }
 }
+
+/// <summary>What a <see cref="PlaintextStream"/> needs of the source. A bucket that was deleted has no row.</summary>
+internal sealed record PlaintextSource(
+    IReplicationStore Store, IReplicationKeyring Keys, string BucketName, BucketRow? Bucket,
+    Func<long, CancellationToken, Task> ThrottleAsync, CancellationToken Cancel);

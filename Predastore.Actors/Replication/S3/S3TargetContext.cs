@@ -14,6 +14,8 @@ internal sealed record S3TargetContext(
     /// <summary>The id of the source bucket in replica labels.</summary>
     public string SourceId { get; } = ReplicaLabel.SourceOf(View.Head);
 
+    public PlaintextSource Source => new(Store, Keys, View.Stream.Bucket, View.Bucket, View.ThrottleAsync, Cancel);
+
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True if the source bucket has default encryption.</summary>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 
@@ -16,7 +15,6 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
 {
     // S3 accepts no larger body. A migration may have stored a multipart object as a single part.
     private const ulong BodyBytesMax = 5UL << 30, PieceBytes = 1UL << 30;
-    private const int Md5Digits = 32;
     private const uint PartsPage = 1000;
 
     private readonly VersionRow _version = slot.Version!;
@@ -210,8 +208,7 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
         await AbortAsync(key, slot).ConfigureAwait(false);
         Checksum? checksum = _sent.Checksum?.Type == ChecksumType.ChecksumFullObject ? _sent.Checksum : null;
         var whole = new PartRow { Size = _version.Size, Etag = _version.Etag, Checksum = checksum };
-        await using Stream body = await OpenAsync(whole).ConfigureAwait(false);
-        return await Context.Client.PutAsync(key.Name(), _sent, whole, body, Context.Cancel).ConfigureAwait(false);
+        return await WriteAsync(new S3Transfer { Headers = _sent, Range = whole }).ConfigureAwait(false);
     }
 
     // Returns the parts that the target already has.
@@ -256,30 +253,17 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
             part => new PartRow(part) { Checksum = _sent.Checksum is null ? null : part.Checksum })];
         foreach (PartRow part in sent)
             part.Etag = etags[(part.Number, part.Size)].FirstOrDefault()
-                ?? await PutPartAsync(upload, part).ConfigureAwait(false);
+                ?? (await WriteAsync(new S3Transfer { Upload = upload, Range = part }).ConfigureAwait(false)).Etag;
         S3TargetVersion written = await Context.Client.CompleteAsync(key.Name(), upload, _sent, sent, Context.Cancel)
             .ConfigureAwait(false);
         slot.Replica.Upload = null;
         return written;
     }
 
-    private async Task<string> PutPartAsync(string upload, PartRow part)
+    private Task<S3TargetVersion> WriteAsync(S3Transfer task)
     {
-        await using Stream body = await OpenAsync(part).ConfigureAwait(false);
-        return await Context.Client.PutPartAsync(key.Name(), upload, part, body, Context.Cancel).ConfigureAwait(false);
-    }
-
-    // The target checks the data against its MD5. If the ETag may not be the MD5, the data is read twice.
-    private async Task<Stream> OpenAsync(PartRow part)
-    {
-        if (!_trustsEtags || part.Etag.Length != Md5Digits || !part.Etag.All(char.IsAsciiHexDigit))
-        {
-            part.Etag = Convert.ToHexStringLower(
-                await PlaintextStream.HashAsync(Context, _version, part.Offset, part.Size, HashAlgorithmName.MD5)
-                    .ConfigureAwait(false));
-        }
-
-        return await PlaintextStream.OpenAsync(Context, _version, part.Offset, part.Size, isThrottled: true)
-            .ConfigureAwait(false);
+        S3TargetObjectName name = key.Name();
+        (task.TargetBucket, task.TargetKey, task.Version, task.TrustsEtag) = (name.Bucket, name.Key, _version, _trustsEtags);
+        return S3Transfers.WriteAsync(Context, task);
     }
 }

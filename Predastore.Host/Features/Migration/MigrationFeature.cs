@@ -28,7 +28,7 @@ internal sealed class MigrationFeature : NodeFeature
         _import = new VolumeImport(context.Plan.Self.MinioImport, context.Loggers.CreateLogger<VolumeImport>());
         _service = new MigrationService(
             context.Node.Store, row => _import.SourceOf(row, time) ?? RemoteStore.Open(row, context.Node.Masters.Keys, time),
-            time);
+            time, context.Node.Transfers);
     }
 
     public override string? WaitsFor => _import.IsPrepared ? null : "it is importing the buckets and users of a MinIO volume";

@@ -10,7 +10,8 @@ namespace Predastore.Host.Features.Replication;
 /// <summary>Remotes, and the replication of buckets to and from them.</summary>
 internal sealed class ReplicationFeature(NodeContext context) : NodeFeature
 {
-    public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with { LinkStore = context.Node.Store };
+    public override S3EndpointOptions Configure(S3EndpointOptions gateway)
+        => gateway with { LinkStore = context.Node.Store, Transfers = context.Node.Transfers };
 
     public override IEnumerable<AdminAction> Actions(Gate gate) =>
     [
