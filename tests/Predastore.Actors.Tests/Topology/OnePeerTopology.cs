@@ -17,8 +17,10 @@ internal sealed class OnePeerTopology : ITopology
     /// <summary>Replaces the one peer.</summary>
     public NodeView[]? Nodes { get; set; }
 
+    public KeyValuePair<uint, uint>[] StorageNodes { get; init; } = [];
+
     public TopologyView View
-        => new(1, 1, Nodes ?? [new NodeView(2, "127.0.0.2", 6660, [], IsUp, Reachable: true, Uid: 1)], [2], []);
+        => new(1, 1, Nodes ?? [new NodeView(2, "127.0.0.2", 6660, [], IsUp, Reachable: true, Uid: 1)], [2], StorageNodes);
 
     public bool Responds(uint node) => View.IsAlive(node) && !IsLost;
 

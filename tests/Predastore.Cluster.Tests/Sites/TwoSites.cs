@@ -44,9 +44,12 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
         });
     }
 
-    public static async Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<TwoSites, Task> test)
+    public static Task RunAsync(ClusterShape shape, ITestOutputHelper output, Func<TwoSites, Task> test)
+        => RunAsync(shape, shape, output, test);
+
+    public static async Task RunAsync(ClusterShape shape, ClusterShape other, ITestOutputHelper output, Func<TwoSites, Task> test)
     {
-        Task<ServerHosts>[] starts = [ServerHosts.StartAsync(shape, output), ServerHosts.StartAsync(shape, output)];
+        Task<ServerHosts>[] starts = [ServerHosts.StartAsync(shape, output), ServerHosts.StartAsync(other, output)];
         await ((Task)Task.WhenAll(starts)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         using Site? here = starts[0].IsCompletedSuccessfully ? new Site(await starts[0]) : null;
         using Site? there = starts[1].IsCompletedSuccessfully ? new Site(await starts[1]) : null;

@@ -6,6 +6,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
 using Predastore.Actors.Remotes;
+using Predastore.Actors.Transfers;
 using Predastore.Http.Tests.Wire;
 using Predastore.Simulation.Tests.Store;
 
@@ -38,18 +39,22 @@ internal sealed class MigratingGateway : IAsyncDisposable
     /// <summary>Requests to the source.</summary>
     public int Calls => _calls / 2;
 
+    public DateTimeOffset Now => _time.GetUtcNow();
+
     public WireDoor Door { get; private set; } = null!;
 
     public AmazonS3Client S3 { get; private set; } = null!;
 
     public string Bucket { get; private set; } = "";
 
-    public static async Task<MigratingGateway> StartAsync(bool objectLock = false, bool currentOnly = false)
+    public static async Task<MigratingGateway> StartAsync(
+        bool objectLock = false, bool currentOnly = false, ITransferNodes? nodes = null)
     {
         var moving = new MigratingGateway();
         moving.Door = await WireDoor.StartAsync(change: options => options with
         {
-            Store = (moving._mover = new MigrationService(options.Store, _ => moving.Source ?? moving.Way, moving._time)).Store,
+            Store = (moving._mover = new MigrationService(options.Store, _ => moving.Source ?? moving.Way, moving._time, nodes))
+                .Store,
             AllowsKeysOverHttp = true,
         });
         moving.Door.Store.NowMs = () => moving._time.GetUtcNow().ToUnixTimeMilliseconds();

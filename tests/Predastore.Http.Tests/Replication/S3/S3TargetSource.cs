@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Replication;
 using Predastore.Actors.Replication.S3;
+using Predastore.Actors.Transfers;
 using Predastore.Http.Tests.Door;
 
 namespace Predastore.Http.Tests.Replication.S3;
@@ -25,6 +26,11 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
 
     /// <summary>Bytes that the sender has asked the limit for.</summary>
     public long Paced { get; private set; }
+
+    /// <summary>Runs after each increase of <see cref="Paced"/>, as the wait for the limit.</summary>
+    public Func<CancellationToken, Task> Throttle { get; set; } = _ => Task.CompletedTask;
+
+    public TransferDispatcher? Transfers { get; init; }
 
     /// <summary>What the last comparison has skipped.</summary>
     public List<SkipReason> Skipped { get; } = [];
@@ -157,7 +163,7 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
     public Task ResendAsync() => ChangeAsync(new ChangeLink { Rescan = true });
 
     /// <summary>Takes a step of the scan, and sends the oldest rows that wait and that have failed.</summary>
-    public async Task PassAsync(uint rows = 256)
+    public async Task PassAsync(uint rows = 256, CancellationToken cancel = default)
     {
         await ChangeAsync(new ChangeLink { Take = true, ScanLimit = rows });
         foreach (bool isFailing in (bool[])[true, false])
@@ -165,7 +171,7 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
             (ReplicationView view, QueryResult page) = await ReadAsync(
                 new Query { ListBacklog = new ListBacklog { Link = _stream, Failing = isFailing, Limit = rows } });
             if (page.Links.Versions.Where(row => row.Backlog.First <= view.Stream.Taken).ToList() is { Count: > 0 } taken)
-                await ChangeAsync(new ChangeLink { Acknowledged = { (await Target.DeliverAsync(view, taken, default)).Rows } });
+                await ChangeAsync(new ChangeLink { Acknowledged = { (await Target.DeliverAsync(view, taken, cancel)).Rows } });
         }
     }
 
@@ -234,8 +240,12 @@ internal sealed class S3TargetSource(ModelStore store, string bucket = "source")
         return (new ReplicationView(
             stream, page.Bucket, page.Links.Remotes[0], head, NowMs)
         {
-            ThrottleAsync = (bytes, _) => Task.FromResult(
-                Paced += bytes)
+            ThrottleAsync = (bytes, cancel) =>
+            {
+                Paced += bytes;
+                return Throttle(cancel);
+            },
+            Transfers = Transfers,
         }, page);
     }
 }
