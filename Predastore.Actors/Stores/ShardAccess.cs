@@ -330,7 +330,10 @@ public sealed class ShardAccess(
         {
             try
             {
-                await (isWhole ? upload.WaitSentAsync(cancel) : upload.WriteAsync(sealedBytes, cancel)).ConfigureAwait(false);
+                if (isWhole)
+                    await upload.WaitSentAsync(cancel).ConfigureAwait(false);
+                else
+                    await upload.WriteAsync(sealedBytes, cancel).ConfigureAwait(false);
                 owner.NoteTransfer(storageId, upload.Written - BufferedBytesMax);
             }
             catch (Exception error)
@@ -345,7 +348,10 @@ public sealed class ShardAccess(
                 throw new ShardException(ShardError.Mismatch, $"{upload.Written} bytes were written, not {length}");
             try
             {
-                await (isWhole ? new(upload.WaitCommittedAsync(cancel)) : upload.CommitAsync(digest, cancel)).ConfigureAwait(false);
+                if (isWhole)
+                    await upload.WaitCommittedAsync(cancel).ConfigureAwait(false);
+                else
+                    await upload.CommitAsync(digest, cancel).ConfigureAwait(false);
                 owner.NoteTransfer(storageId, length);
             }
             catch (Exception error)
