@@ -35,7 +35,7 @@ source "$ROOT/scripts/old-state.sh"
 # shellcheck source=scripts/minio.sh
 source "$ROOT/scripts/minio.sh"
 
-BENCHMARKS=${PREDASTORE_BENCHMARKS:-$ROOT/tests/Predastore.Benchmarks/bin/Release/net10.0/Predastore.Benchmarks.dll}
+BENCHMARKS=${PREDASTORE_BENCHMARKS:-$ROOT/tests/Predastore.Benchmarks/bin/Release/net11.0/Predastore.Benchmarks.dll}
 S3D=${S3D_PROGRAM:-$ROOT/artifacts/s3d-packaged/s3d}
 cells=. seconds=3 rounds=3 warm=30 idle=20 pids=() args=() net=20
 

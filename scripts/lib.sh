@@ -77,7 +77,7 @@ add_loopback_alias() {
 }
 
 require_dotnet() {
-  command -v dotnet > /dev/null || die "dotnet is not on the PATH; install the .NET 10 SDK"
+  command -v dotnet > /dev/null || die "dotnet is not on the PATH; install the .NET 11 SDK"
 }
 
 # The command line of a process, words separated by spaces; nothing if there is no such process or it is a zombie.

@@ -55,7 +55,7 @@ install_node_tools() {
   mkdir -p "$NODE_TOOLS"
   cp scripts/lint/package.json scripts/lint/package-lock.json scripts/lint/eslint.config.js "$NODE_TOOLS"
   [[ -e $NODE_TOOLS/installed ]] && return
-  command -v npm > /dev/null || die "npm is not on the PATH; install Node.js 20 or later"
+  command -v npm > /dev/null || die "npm is not on the PATH; install Node.js 26"
   timeout 300 npm ci --loglevel error --no-audit --no-fund --ignore-scripts --prefix "$NODE_TOOLS" && : > "$NODE_TOOLS/installed"
 }
 

@@ -37,6 +37,10 @@ check_out_old_state() {
   mkdir -p "$OLD_FOLDER"
   git -C "$ROOT" worktree prune
   [[ -e $OLD_SOURCE/.git ]] || git -C "$ROOT" worktree add --quiet --force --detach "$OLD_SOURCE" "$OLD_COMMIT"
+  # A release may ask for an older .NET than this machine has. So today's SDK builds it, with warnings that the release did not
+  # know, and today's runtime may run it.
+  cp "$ROOT/global.json" "$OLD_SOURCE"
+  printf '%s\n' -p:RollForward=Major -p:TreatWarningsAsErrors=false > "$OLD_SOURCE/Directory.Build.rsp"
 }
 
 build_old_state() {

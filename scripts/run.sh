@@ -7,7 +7,7 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 STAMP=$ROOT/artifacts/run.stamp
-PROGRAM=$ROOT/Predastore.Host/bin/Release/net10.0/s3d
+PROGRAM=$ROOT/Predastore.Host/bin/Release/net11.0/s3d
 
 build() {
   echo "Building s3d (4 projects). The first build takes about a minute on two cores."

@@ -222,7 +222,7 @@ build_programs() {
 
 name_programs() {
   [[ ! -e $RESULTS/native.log || -e $RESULTS/native.rows ]] || export S3D_PROGRAM=${NATIVE_DIR:-$ROOT/artifacts/native}/s3d
-  [[ ! -e $RESULTS/planted.log ]] || export S3D_PLANTED_PROGRAM=$ROOT/Predastore.Host/bin/PlantedRelease/net10.0/s3d.dll
+  [[ ! -e $RESULTS/planted.log ]] || export S3D_PLANTED_PROGRAM=$ROOT/Predastore.Host/bin/PlantedRelease/net11.0/s3d.dll
 }
 
 # Runs the command after $1. If it fails, that is a failure of the run.
@@ -332,7 +332,7 @@ run_whole_store() {
   local log=$RESULTS/whole-store.log rows=$RESULTS/whole-store.rows tree code=0
   [[ ! -e $RESULTS/native.rows ]] || return 0
   tree=$(git -C "$ROOT" rev-parse 'HEAD^{tree}')
-  WHOLE_STORE_TESTS=$ROOT/tests/Predastore.Cluster.Tests/bin/$CONFIGURATION/net10.0/Predastore.Cluster.Tests.dll \
+  WHOLE_STORE_TESTS=$ROOT/tests/Predastore.Cluster.Tests/bin/$CONFIGURATION/net11.0/Predastore.Cluster.Tests.dll \
     WHOLE_STORE_RESULTS=$RESULTS/whole-store timed "whole-store test" \
     timeout 30m "$ROOT/scripts/whole-store.sh" --minutes 5 --shrink-minutes 3 --seed $((16#${tree:0:7})) \
     > "$log" 2>&1 9>&- || code=$?

@@ -39,7 +39,7 @@ unshare --net --mount true || die "the whole-store test needs root, to make name
 
 require_dotnet
 project=$ROOT/tests/Predastore.Cluster.Tests
-assembly=${WHOLE_STORE_TESTS:-$project/bin/Release/net10.0/Predastore.Cluster.Tests.dll}
+assembly=${WHOLE_STORE_TESTS:-$project/bin/Release/net11.0/Predastore.Cluster.Tests.dll}
 [[ -n ${WHOLE_STORE_TESTS:-} ]] \
   || with_lock "$ROOT/artifacts/build.lock" compile build "$project" -c Release -v quiet -p:RunAnalyzers=false
 precompile_s3d

@@ -41,9 +41,9 @@ jobs:
         # The upgrade tests build older commits.
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-dotnet@v4
-        with: {dotnet-version: 10.0.x}
+        with: {dotnet-version: 11.0.x}
       - uses: actions/setup-node@v4
-        with: {node-version: 20}
+        with: {node-version: 26}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
       - name: Keep the S3 clients and the build of the last release

@@ -24,7 +24,7 @@ jobs:
         # The test installs the chart of an older commit.
         with: {fetch-depth: 0, persist-credentials: false}
       - uses: actions/setup-dotnet@v4
-        with: {dotnet-version: 10.0.x}
+        with: {dotnet-version: 11.0.x}
       - uses: actions/setup-python@v5
         with: {python-version: "3.11"}
       - uses: azure/setup-helm@v4

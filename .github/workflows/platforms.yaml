@@ -27,7 +27,7 @@ jobs:
       - uses: actions/checkout@v4
         with: {persist-credentials: false}
       - uses: actions/setup-dotnet@v4
-        with: {dotnet-version: 10.0.x}
+        with: {dotnet-version: 11.0.x}
       - run: dotnet publish Predastore.Host --runtime ${{ matrix.runtime }} --self-contained --output artifacts/s3d
       - run: scripts/smoke-test.sh artifacts/s3d/s3d
       # Artifacts lose the executable bit, and an archive keeps it.

@@ -23,7 +23,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
-        with: {dotnet-version: 10.0.x}
+        with: {dotnet-version: 11.0.x}
       - name: Check the tag, the variables and the registry credentials
         env:
           MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
@@ -70,7 +70,7 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
       - uses: actions/setup-dotnet@v4
-        with: {dotnet-version: 10.0.x}
+        with: {dotnet-version: 11.0.x}
       - run: scripts/msquic.sh "$RUNNER_TEMP/msquic"
         env:
           MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace Predastore.Shards.Compression;
 
 /// <summary>
-/// The C implementation of zstd, which RocksDB's library contains. It takes about a quarter less time than the C# port. RocksDB
+/// The zstd that RocksDB's library contains. It decompresses a block in about a seventh less time than that of .NET. RocksDB
 /// does not promise to export it, so no stored data may depend on it. Thread-safe.
 /// </summary>
 internal sealed unsafe class NativeZstd

@@ -1,11 +1,11 @@
-using ZstdSharp;
+using System.IO.Compression;
 
 namespace Predastore.Shards.Compression;
 
 /// <summary>Writes a zstd frame and returns its length, which is not positive if the frame does not fit.</summary>
 public delegate int FrameCompressor(ReadOnlySpan<byte> logical, Span<byte> frame);
 
-/// <summary>Single zstd frames, with <see cref="NativeZstd"/> where it exists, and otherwise the C# port. Thread-safe.</summary>
+/// <summary>Single zstd frames, with <see cref="NativeZstd"/> where it exists, and otherwise that of .NET. Thread-safe.</summary>
 public static class Zstd
 {
     // Level 3 stores about 7 % less, and takes half as much time again.
@@ -21,22 +21,11 @@ public static class Zstd
     public static bool TryDecompress(ReadOnlySpan<byte> frame, Span<byte> logical)
         => (Native?.Decompress(frame, logical) ?? DecompressPortably(frame, logical)) == logical.Length;
 
-    internal static int CompressPortably(ReadOnlySpan<byte> logical, Span<byte> frame)
-    {
-        using var context = new Compressor(Level);
-        return context.TryWrap(logical, frame, out int length) ? length : -1;
-    }
+    internal static int CompressPortably(ReadOnlySpan<byte> logical, Span<byte> frame, int level = Level)
+        => ZstandardEncoder.TryCompress(logical, frame, out int length, level, ZstandardCompressionOptions.DefaultWindowLog2)
+            ? length
+            : -1;
 
     internal static int DecompressPortably(ReadOnlySpan<byte> frame, Span<byte> logical)
-    {
-        using var context = new Decompressor();
-        try
-        {
-            return context.TryUnwrap(frame, logical, out int length) ? length : -1;
-        }
-        catch (ZstdException)
-        {
-            return -1;
-        }
-    }
+        => ZstandardDecoder.TryDecompress(frame, logical, out int length) ? length : -1;
 }

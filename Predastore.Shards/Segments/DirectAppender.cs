@@ -73,7 +73,7 @@ internal sealed class DirectAppender(Lock gate)
 
     private static int InPage(long offset) => (int)(offset & (PageBytes - 1));
 
-    private void Postpone(IDiskFile file, long offset, Span<byte> edge)
+    private void Postpone(IDiskFile file, long offset, ReadOnlySpan<byte> edge)
     {
         if (!edge.IsEmpty)
             _edges.Add((file, offset, edge.ToArray()));

@@ -47,7 +47,7 @@ internal sealed class Enrollment(
                 throw new StartupException(
                     $"gave up after an hour of {string.Join(". ", lines.DefaultIfEmpty($"waiting for {others[0].Host}"))}");
             foreach (string line in lines.Where(_printed.Add))
-                await context.Error.WriteLineAsync($"s3d: {line}");
+                await context.Error.WriteLineAsync($"s3d: {line}", cancel);
             _printed.IntersectWith(lines);
         }
     }

@@ -29,7 +29,7 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
         var server = MailServer.Parse(connection.Address);
         SecureSocketOptions security = server.BeginsWithTls ? SecureSocketOptions.SslOnConnect
             : connection is { User: "", Ca: "" } ? SecureSocketOptions.None : SecureSocketOptions.StartTls;
-        using var client = new Client(HttpHandlers.TrustOf(connection.Ca), refused)
+        using var client = new Client(HttpHandlers.TrustOf(connection.Ca))
         {
             ServerCertificateValidationCallback = HttpHandlers.RequireValid("--target-ca"),
             CheckCertificateRevocation = false,
@@ -47,7 +47,7 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
 
         if (connection.User.Length > 0)
             await client.AuthenticateAsync(connection.User, password, cancel);
-        await client.SendAsync(mail, cancel);
+        await client.SendAsync(new Request(mail, refused), cancel);
 
         // The server has the mail, however the goodbye ends.
         await client.DisconnectAsync(quit: true, cancel).WaitAsync(TimeSpan.FromSeconds(1), cancel)
@@ -70,10 +70,8 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
         return mail;
     }
 
-    private sealed class Client(X509ChainPolicy? trust, Action<string> refused) : SmtpClient
+    private sealed class Client(X509ChainPolicy? trust) : SmtpClient
     {
-        private string _lastRefusal = "";
-
         protected override SslClientAuthenticationOptions GetSslClientAuthenticationOptions(
             string host, RemoteCertificateValidationCallback remoteCertificateValidationCallback)
         {
@@ -82,10 +80,15 @@ internal sealed class MailSink(AlertTargetRow target, string password, Action<st
             options.CertificateChainPolicy = trust;
             return options;
         }
+    }
 
-        protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response)
-            => refused(_lastRefusal = $"the mail server refuses the recipient {mailbox.Address}: {response.Response}");
+    private sealed class Request(MimeMessage mail, Action<string> refused) : SmtpSendRequest(mail)
+    {
+        private string _lastRefusal = "";
 
-        protected override void OnNoRecipientsAccepted(MimeMessage message) => throw new IOException(_lastRefusal);
+        public override void OnRecipientNotAccepted(MailboxAddress recipient, SmtpResponse response)
+            => refused(_lastRefusal = $"the mail server refuses the recipient {recipient.Address}: {response.ResponseText}");
+
+        public override void OnNoRecipientsAccepted() => throw new IOException(_lastRefusal);
     }
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using MessagePack;
 
@@ -25,7 +24,7 @@ internal sealed class PackedMap
         {
             var reader = new MessagePackReader(bytes);
             object? value = Read(ref reader, 0);
-            bytes = bytes[(int)reader.Consumed..];
+            bytes = bytes[(int)reader.BytesConsumed..];
             return value;
         }
         catch (Exception error)
@@ -71,9 +70,9 @@ internal sealed class PackedMap
             case MessagePackType.Boolean:
                 return reader.ReadBoolean();
             case MessagePackType.String:
-                return (reader.ReadStringSequence() ?? ReadOnlySequence<byte>.Empty).First;
+                return new ReadOnlyMemory<byte>(reader.ReadRaw(reader.ReadStringHeader()));
             case MessagePackType.Binary:
-                return (reader.ReadBytes() ?? ReadOnlySequence<byte>.Empty).First;
+                return new ReadOnlyMemory<byte>(reader.ReadRaw(reader.ReadBinHeader()));
             case MessagePackType.Array:
                 List<object?> items = [];
                 for (int left = reader.ReadArrayHeader(); left > 0; left--)

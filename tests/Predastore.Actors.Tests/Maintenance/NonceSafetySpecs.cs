@@ -4,6 +4,7 @@ using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Scrub;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Shards.Compression;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Striping;
@@ -124,8 +125,5 @@ public sealed class NonceSafetySpecs
     }
 
     private int CompressDifferently(ReadOnlySpan<byte> logical, Span<byte> frame)
-    {
-        using var compressor = new ZstdSharp.Compressor(-Interlocked.Increment(ref _compressions));
-        return compressor.TryWrap(logical, frame, out int length) ? length : 0;
-    }
+        => Zstd.CompressPortably(logical, frame, -Interlocked.Increment(ref _compressions));
 }

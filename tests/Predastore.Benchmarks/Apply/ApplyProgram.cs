@@ -75,10 +75,11 @@ internal static class ApplyProgram
         foreach ((Cost stage, double us) in rounds[0].Current.Zip(stages))
             ScaleRun.Note(stage.Thread, us, "us");
         const string Share = "busiest serial stage, as a share of 0.5.0";
+        double share = stages.SkipLast(1).Max() / released;
         if (operation.HasGoal)
-            run.AtMost(Share, stages[..^1].Max() / released, ShareMax);
+            run.AtMost(Share, share, ShareMax);
         else
-            ScaleRun.Note(Share, stages[..^1].Max() / released);
+            ScaleRun.Note(Share, share);
     }
 
     // The keys are those of the first round, so the rows that each operation needs are in the oldest files.

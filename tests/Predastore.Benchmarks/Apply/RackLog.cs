@@ -36,8 +36,14 @@ internal sealed class RackLog(uint level)
         {
             RegisterStorage = new()
             {
-                Id = disk.StorageId, Node = disk.Node, DiskUuid = Noise(16), Empty = true, Boots = 1, Nonce = Noise(16),
-                LevelMin = 1, LevelMax = level,
+                Id = disk.StorageId,
+                Node = disk.Node,
+                DiskUuid = Noise(16),
+                Empty = true,
+                Boots = 1,
+                Nonce = Noise(16),
+                LevelMin = 1,
+                LevelMax = level,
             },
         }));
         for (uint node = 1; node <= Hosts; node++)
@@ -81,8 +87,13 @@ internal sealed class RackLog(uint level)
     {
         var row = new DataRow
         {
-            ObjectHash = Noise(32), WriteId = writeId, Size = 1_000_000, DataShards = DataShards, ParityShards = ParityShards,
-            Epoch = 1, Keys = { key },
+            ObjectHash = Noise(32),
+            WriteId = writeId,
+            Size = 1_000_000,
+            DataShards = DataShards,
+            ParityShards = ParityShards,
+            Epoch = 1,
+            Keys = { key },
         };
         for (uint host = (uint)_random.Next(); row.Placement.Count < DataShards + ParityShards; host++)
         {

@@ -13,8 +13,8 @@ public sealed class PresignedV2Specs
 {
     private const int CasesMin = 72;
 
-    private static readonly JsonElement File = JsonDocument.Parse(
-        System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Auth", "presigned-v2.json"))).RootElement;
+    private static readonly JsonElement File = JsonElement.Parse(
+        System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Auth", "presigned-v2.json")));
 
     private static readonly DateTimeOffset Then = File.GetProperty("time").GetDateTimeOffset();
 

@@ -14,8 +14,8 @@ public sealed class VectorSpecs
 {
     private const int CasesMin = 54;
 
-    private static readonly JsonElement File = JsonDocument.Parse(
-        System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Auth", "signatures.json"))).RootElement;
+    private static readonly JsonElement File = JsonElement.Parse(
+        System.IO.File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Auth", "signatures.json")));
 
     public static IEnumerable<object[]> Names => File.GetProperty("cases").EnumerateArray().Select((one, at) => new object[] { at, one.GetProperty("name").GetString()! });
 

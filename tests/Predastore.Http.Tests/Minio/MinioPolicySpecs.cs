@@ -125,7 +125,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     public void What_cannot_be_said_should_be_told(string policy, string? part, string loss)
     {
         var conversion = new MinioPolicy();
-        string text = conversion.Convert(JsonDocument.Parse(policy).RootElement) ?? "";
+        string text = conversion.Convert(JsonElement.Parse(policy)) ?? "";
         PolicyRules.CheckIdentityPolicy(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity));
         Assert.Contains(part ?? "", text, StringComparison.Ordinal);
         Assert.Contains(loss, string.Join("\n", conversion.Losses), StringComparison.Ordinal);
@@ -143,7 +143,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     public void Bucket_policy_should_reach_unsigned_requests_as_before(string statement, string? part, string? loss)
     {
         var conversion = new MinioPolicy("b");
-        string? text = conversion.Convert(JsonDocument.Parse($$"""{"Version":"2012-10-17","Statement":[{{statement}}]}""").RootElement);
+        string? text = conversion.Convert(JsonElement.Parse($$"""{"Version":"2012-10-17","Statement":[{{statement}}]}"""));
         if (part is null)
             Assert.Null(text);
         else

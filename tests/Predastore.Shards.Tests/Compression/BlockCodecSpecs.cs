@@ -87,15 +87,15 @@ public sealed class BlockCodecSpecs
     }
 
     [Fact]
-    public void Native_library_and_port_should_read_the_frames_of_each_other()
+    public void Both_libraries_should_read_the_frames_of_each_other()
     {
         Assert.NotNull(Zstd.Native);
-        byte[] body = Compressible.Mixed(Block, 1), frame = new byte[Block], byPort = new byte[Block], byNative = new byte[Block];
-        Assert.Equal(Block, Zstd.DecompressPortably(frame.AsSpan(0, Zstd.Compress(body, frame)), byPort));
+        byte[] body = Compressible.Mixed(Block, 1), frame = new byte[Block], byNet = new byte[Block], byNative = new byte[Block];
+        Assert.Equal(Block, Zstd.DecompressPortably(frame.AsSpan(0, Zstd.Compress(body, frame)), byNet));
         Assert.True(Zstd.TryDecompress(frame.AsSpan(0, Zstd.CompressPortably(body, frame)), byNative));
-        Assert.Equal(body, byPort);
+        Assert.Equal(body, byNet);
         Assert.Equal(body, byNative);
-        Assert.Equal(-1, Zstd.DecompressPortably(frame.AsSpan(0, 100), byPort));
+        Assert.Equal(-1, Zstd.DecompressPortably(frame.AsSpan(0, 100), byNet));
     }
 
     // The file was written from the documented format with the zstd command: two frames, and one uncompressed block.
