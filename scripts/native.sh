@@ -28,7 +28,7 @@ build() {
   if [[ $ARCH == x64 ]]; then
     for level in x86-64-v3 x86-64-v4; do
       publish "$ROOT/native/kernels" -p:IlcInstructionSet=$level -o "$published/$level" "$@"
-      install -D -m 0644 "$published/$level/s3d-kernels.so" "$new/glibc-hwcaps/$level/libs3d-kernels.so"
+      install -D -m 0644 "$published/$level/libs3d-kernels.so" "$new/glibc-hwcaps/$level/libs3d-kernels.so"
     done
   fi
   # This replaces the files, and does not overwrite them, because nodes may still run from them.
