@@ -114,7 +114,7 @@ public sealed record MachineLimits(long HeapBytes, int Cores, int? OpenFiles)
     public int ShardsPerPeer(int peers) => Math.Clamp(SentShards / Math.Max(1, peers), 16, ShardsPerPeerMax);
 
     /// <summary>The threads that the pool starts without delay. The background jobs of a disk may block two.</summary>
-    public int PoolThreads(int disks) => Math.Max(16, Cores + (2 * disks));
+    public int PoolThreads(int disks) => Math.Max(8, Cores + (2 * disks));
 
     /// <summary>A size or count that is reached with 1 GiB of spare memory, and shrinks in proportion below that.</summary>
     public int Scaled(int full, int least = 1) => (int)Math.Max(least, full * Math.Min(SpareBytes, AmpleBytes) / AmpleBytes);
