@@ -11,6 +11,12 @@ public sealed partial class Divergence
     {
         string nodes = string.Join(", ", Nodes);
         string paused = $"(log index {Index}). Garbage collection and expiry are paused until the replicas agree.";
+        if (InOneRange)
+        {
+            return $"The metadata replicas differ in one key range {paused} The cluster now compares all keys, to find the "
+                + "replicas that are wrong. Start any offline replica, and wait for the result.";
+        }
+
         if (!Outvoted)
         {
             return $"The metadata replicas of nodes {nodes} differ, and no majority agrees {paused} Start any offline replica. "

@@ -41,7 +41,8 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
 
     private static ReplicaId IdOf(ReplicaHash replica) => new(replica.Node, replica.Incarnation);
 
-    private static bool IsInPass(ReplicaComparisonRow row) => row.Divergence is null && StateRanges.HasMore(row);
+    private static bool IsInPass(ReplicaComparisonRow row)
+        => row.Divergence is null ? StateRanges.HasMore(row) : row.Divergence.InOneRange && row.Range is not null;
 
     private async Task RunAsync(JobRound round)
     {
@@ -102,6 +103,9 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
         if (isComplete && (IsInPass(row) || requestedAt >= pass?.PassIndex))
             return true;
 
+        // A pass that has skipped a replica is repeated early.
+        isComplete &= pass is not { Skipped.Count: > 0 };
+
         // A new comparison discards the work of a slower replica, so one that lacks a report gets the longest period.
         // But a replica that is offline must not hold up each range of a pass for that long.
         double periodMs = ReplicaScrub.PeriodMax.TotalMilliseconds;
@@ -140,7 +144,8 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
             LogAgree(log);
         _logged = problem;
 
-        int agree = row.Replicas.Where(one => !one.Hash.IsEmpty).CountBy(one => one.Hash).Max(one => (int?)one.Value) ?? 0;
+        int agree = row.Replicas.Where(one => !one.Hash.IsEmpty && row.Range?.Skipped.Contains(one.Node) != true)
+            .CountBy(one => one.Hash).Max(one => (int?)one.Value) ?? 0;
         string scope = StateRanges.HasMore(row) ? " on one key range" : "";
         round.Progress = row.Index == 0
             ? null

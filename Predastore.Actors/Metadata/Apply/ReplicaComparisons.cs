@@ -69,7 +69,8 @@ internal static class ReplicaComparisons
         if (majority is null && (mayBeConfirmed || agree))
             return row.Divergence;
 
-        var found = new Divergence { Index = row.Divergence?.Index ?? row.Index, Outvoted = majority is not null };
+        var found = new Divergence { Index = row.Divergence?.Index ?? row.Index, InOneRange = StateRanges.IsPartial(row) };
+        found.Outvoted = majority is not null && !found.InOneRange;
         found.Suspects.AddRange(hashed.Where(one => one.Hash != majority));
         found.Suspects.AddRange(row.Divergence?.Suspects.Where(one => Find(row, one) is { Hash.IsEmpty: true }) ?? []);
         return found.Suspects.Count > 0 ? found : null;

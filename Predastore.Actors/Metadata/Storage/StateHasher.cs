@@ -15,7 +15,7 @@ internal sealed class StateHasher(IKvView view, StateRange? range = null) : IDis
     private long _bytesLeft = range is { BytesMax: > 0 and <= long.MaxValue } ? (long)range.BytesMax : long.MaxValue;
 
     /// <summary>Once there is a hash, it covers the keys below this one. Empty if it reaches the last key.</summary>
-    public byte[] End { get; private set; } = range?.Until.ToByteArray() ?? [];
+    public byte[] End { get; private set; } = [];
 
     /// <summary>Hashes only the keys of kept results, whose values two releases may have worded differently.</summary>
     public bool SkipsResults { get; init; }
@@ -23,7 +23,7 @@ internal sealed class StateHasher(IKvView view, StateRange? range = null) : IDis
     /// <summary>Reads about so many bytes. Returns the hash after the last row, and null before.</summary>
     public byte[]? Step(long bytes)
     {
-        using IKvCursor cursor = End.Length == 0 ? view.Cursor() : view.CursorBefore(End);
+        using IKvCursor cursor = view.Cursor();
         for (cursor.Seek(_next); cursor.Valid && bytes > 0; cursor.Next())
         {
             int read = Append(cursor.Key) + Append(SkipsResults && cursor.Key is [KeySchema.ResultTable, ..] ? [] : cursor.Value);

@@ -31,6 +31,7 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
     private BucketRow _bucket = new();
     private long _rangeBytes = 1000;
     private ulong _requestedAt;
+    private string? _progress;
 
     private ReplicaComparisonRow Row => _bench.Ask(new Query { GetCluster = new() { Comparison = true } }).Comparison;
 
@@ -64,11 +65,10 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
 
     /// <summary>With GOLDEN_LOGS=FOLDER it writes a golden log.</summary>
     [Fact]
-    public async Task Suspect_should_stay_one_until_it_agrees_on_the_keys_that_differed()
+    public async Task Suspect_should_stay_one_until_it_agrees_on_all_keys()
     {
         Fill(differs: 20);
         await SettleAsync(1, 2, 3);
-        ByteString from = Row.Range.From;
 
         // These rows come just before the one that differs, and are larger than a range.
         for (int i = 0; i < 20; i++)
@@ -78,7 +78,7 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
             _requestedAt = _bench.Index;
             await SettleAsync(1, 2, 3);
             Assert.Equal([3u], Row.Divergence?.Nodes);
-            Assert.Equal((from, false), (Row.Range.From, Row.Range.Until.IsEmpty));
+            Assert.Equal((true, null), (Row.Divergence!.Outvoted, Row.Range));
         }
 
         // A new replica has the right state.
@@ -90,6 +90,36 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
         Assert.Null(Row.Divergence);
         Assert.True(Row.Replicas[0].End.IsEmpty);
         _bench.WriteGoldenLog("state-ranges");
+    }
+
+    // The snapshot of the leader would spread its fault, which would then outvote the second replica.
+    [Fact]
+    public async Task Majority_that_is_wrong_in_a_later_range_should_outvote_nobody()
+    {
+        _rangeBytes = 250;
+        Fill(differs: 5, differsInFirst: 35);
+
+        await SettleAsync(1, 2, 3);
+
+        Assert.DoesNotContain(_begun, row => row.Divergence is { Outvoted: true });
+        Assert.Contains("differ in one key range", _begun[^1].Divergence.Describe(), StringComparison.Ordinal);
+        Assert.Contains("nodes 1, 2, 3 differ, and no majority agrees", Row.Divergence.Describe(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Replica_that_has_missed_a_range_should_not_count_as_agreeing_and_get_another_pass()
+    {
+        Fill();
+        await SettleAsync(1, 2);
+        await RoundAsync(1, RetryPause);
+
+        await SettleAsync(1, 2, 3);
+        Assert.StartsWith("2 of 3 replicas agree at", _progress, StringComparison.Ordinal);
+
+        await RoundAsync(1, RetryPause);
+        await SettleAsync(1, 2, 3);
+        Assert.Equal(2, _begun.DistinctBy(row => row.Range.PassIndex).Count());
+        Assert.StartsWith("3 of 3 replicas agree at", _progress, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -144,8 +174,8 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
         Assert.Equal(3, _begun.DistinctBy(row => row.Range.PassIndex).Count());
     }
 
-    // The third replica stores another ETag for one object.
-    private void Fill(uint level = Feature.StateRanges, int differs = -1)
+    // The third replica stores another ETag for one object, and the first may do so for a second.
+    private void Fill(uint level = Feature.StateRanges, int differs = -1, int differsInFirst = -1)
     {
         Array.ForEach(_machines, machine => machine.Open(""));
         _bench.RaiseTo(level);
@@ -154,11 +184,11 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
         {
             CatchUp();
             _bench.Put(_bucket, $"k{i:00}");
-            if (i != differs)
+            if (i != differs && i != differsInFirst)
                 continue;
             var wrong = Command.Parser.ParseFrom(_bench.Log[^1].Data.Span);
             wrong.PutVersion.Version.Etag = "x";
-            _machines[2].Apply([new CommittedEntry(new(_bench.Index, 1), true, wrong.ToByteArray())]);
+            _machines[i == differs ? 2 : 0].Apply([new CommittedEntry(new(_bench.Index, 1), true, wrong.ToByteArray())]);
         }
 
         _requestedAt = _bench.Index;
@@ -210,7 +240,9 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
             RangeBytes = _rangeBytes,
         };
         _time.Advance(after);
-        await comparer.Job.Round(new JobRound(CancellationToken.None));
+        var round = new JobRound(CancellationToken.None);
+        await comparer.Job.Round(round);
+        _progress = round.Progress?.Text;
         if (metadata.Commands is [{ CompareReplicas.Begin.Count: > 0 }])
             _begun.Add(Row);
     }
