@@ -16,6 +16,7 @@ internal sealed class Transfer(
     private const ulong GrantsPerSecond = 20;
 
     private long _grantedBytes;
+    private bool _hasWorkerEnded;
 
     public uint Node => node;
 
@@ -38,6 +39,7 @@ internal sealed class Transfer(
             {
                 var start = new TransferStart { Kind = kind, Task = task.ToByteString() };
                 TransferReport last = await ExchangeAsync(exchange, start, cancel).ConfigureAwait(false);
+                _hasWorkerEnded = true;
                 await CloseAsync(exchange, cancel).ConfigureAwait(false);
                 if (last.Failure is { } failure)
                     throw new TransferException(failure);
@@ -65,6 +67,12 @@ internal sealed class Transfer(
             return false;
         }
     }
+
+    /// <summary>After a failure, waits until a worker that was cut off must have given the transfer up.</summary>
+    public Task WaitForWorkerToEndAsync(CancellationToken cancel)
+        => _hasWorkerEnded
+            ? Task.CompletedTask
+            : Task.Delay(TransferProtocol.TurnMax + TransferProtocol.SilenceMax, time, cancel);
 
     // Returns the report that has the result or the failure.
     private async Task<TransferReport> ExchangeAsync(MessageExchange exchange, IMessage message, CancellationToken cancel)

@@ -53,7 +53,11 @@ public sealed class S3Transfers(IReplicationStore store, Func<RemoteRow, IS3Targ
             catch (TransferException error)
             {
                 if (transfer.IsFullyGranted)
+                {
+                    // Meanwhile nothing newer is sent for this key, which the worker's write could replace.
+                    await transfer.WaitForWorkerToEndAsync(context.Cancel).ConfigureAwait(false);
                     throw ExceptionOf(error, transfer.Node);
+                }
             }
         }
 

@@ -136,10 +136,13 @@ public sealed class S3TransferSpecs : IAsyncLifetime, IDisposable
                 _nodes[2].Cut();
             return Task.CompletedTask;
         };
+        DateTimeOffset began = _leaderTime.GetUtcNow();
 
-        ReplicationException error = await Assert.ThrowsAsync<ReplicationException>(() => SendAsync(Text));
+        ReplicationException error = await FailureAsync(SendAsync(Text));
         await _source.DrainAsync();
 
+        // For that long, the worker's write could still have replaced a newer one.
+        Assert.InRange(_leaderTime.GetUtcNow() - began, TimeSpan.FromSeconds(11), TimeSpan.MaxValue);
         Assert.StartsWith("Node 2 has not confirmed a write", error.Message, StringComparison.Ordinal);
         Assert.Single(_target.Versions);
     }
@@ -177,7 +180,7 @@ public sealed class S3TransferSpecs : IAsyncLifetime, IDisposable
         _workerTime.Advance(TimeSpan.FromSeconds(3));
         _released.SetResult();
 
-        await Assert.ThrowsAsync<ReplicationException>(() => sending.WaitAsync(ThreeNodes.Limit));
+        await FailureAsync(sending);
         Assert.Empty(_target.Versions);
     }
 
@@ -203,6 +206,13 @@ public sealed class S3TransferSpecs : IAsyncLifetime, IDisposable
             return condition();
         },
         ThreeNodes.Limit, "the end of the transfer");
+
+    private async Task<ReplicationException> FailureAsync(Task sending)
+    {
+        await Poll.UntilAsync(() => !_nodes.Suspended.IsEmpty, ThreeNodes.Limit, "the leader has lost the worker");
+        await AdvanceUntilAsync(_leaderTime, () => sending.IsCompleted);
+        return await Assert.ThrowsAsync<ReplicationException>(() => sending);
+    }
 
     // Starts a write, and returns when the bandwidth limit holds back the last byte of node 2.
     private async Task<Task> HoldLastByteAsync(CancellationToken job = default)
