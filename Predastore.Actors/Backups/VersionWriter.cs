@@ -111,7 +111,7 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
         if (data is null)
         {
             using var small = new MemoryStream(inline is null ? [] : Decrypt(inline));
-            return await store.StageAsync(bucket, small, small.Length, Cancel).ConfigureAwait(false);
+            return await store.StageAsync(bucket, head.Version, small, small.Length, Cancel).ConfigureAwait(false);
         }
 
         using DataKey key = keys.Unwrap(head.Bucket, data.Keys);

@@ -86,9 +86,11 @@ internal sealed class HostSettings(ServerSettings settings, ClusterFlags flags, 
     public async Task<(ClientPorts Ports, SharedSettings Shared)> CheckAsync(
         SharedSettings below, uint level, CancellationToken cancel)
     {
-        if (!settings.AreSettingsLocal && File.Values.Rows.FirstOrDefault(row => row.Group.Level > level) is { } newer)
+        if (!settings.AreSettingsLocal
+            && File.Values.Rows.FirstOrDefault(row => Math.Max(row.Level, row.Group.Level) > level) is { } newer)
         {
-            throw File.Values.Wrong(newer, $"a single server cannot bring [{newer.Group.Table}] into a cluster; remove it for "
+            string? what = newer.Group.Level > level ? $"[{newer.Group.Table}]" : newer.Key;
+            throw File.Values.Wrong(newer, $"a single server cannot bring {what} into a cluster; remove it for "
                 + "this start, and then add it with 's3d admin settings set'");
         }
 

@@ -1,5 +1,7 @@
+using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
@@ -31,5 +33,31 @@ public sealed class InlineSizeSpecs
         await fixture.RoundAsync();
         fixture.AssertCensus();
         Assert.Equal(MaintenanceFixture.Bytes(inlineBytesMax, 1), await fixture.ReadAsync("inline"));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("key", false)]
+    public async Task Restore_should_compress_a_former_inline_object_unless_it_had_SSE_KMS(string oldKmsKey, bool isCompressed)
+    {
+        await using var fixture = new MaintenanceFixture(2, 1, 3, inlineBytesMax: 0);
+        fixture.RaiseLevel();
+        fixture.Metadata.Apply(new() { FeatureLevel = Feature.Compression, ChangeCompression = new() { Default = true } });
+        fixture.Refresh();
+        BucketRow bucket = fixture.Bucket;
+        var put = new PutVersion { Bucket = bucket.Name, BucketId = bucket.Id, Version = new() { Key = "k" } };
+        put.Version.OldKmsKey = oldKmsKey;
+        await using (var staged = new StagedInline(bucket, Compressible.Text(4000, 1)))
+            await fixture.Store.PutAsync(staged, put, default);
+        var head = new RestoreHead { ClusterId = $"{MaintenanceFixture.ClusterId:N}", Bucket = bucket, Version = put.Version };
+        using var stream = new RestoreStream(RestoreStream.Frame(new RestoreBody()), TimeProvider.System);
+
+        Task<CommandResult> restore = new VersionWriter(fixture.Store, fixture.Keys, head, stream, bucket)
+            .WriteAsync(put.Version.Clone(), merge: false);
+        await Poll.UntilAsync(
+            async () => restore.IsCompleted || await stream.Client.TryAttendAsync(default), TimeSpan.FromSeconds(30));
+
+        Assert.Equal(ResultCode.ResultOk, (await restore).Code);
+        Assert.Equal(isCompressed, fixture.Row("k").IsCompressed);
     }
 }
