@@ -288,6 +288,9 @@ public sealed class ControlAssociationSpecs : IAsyncLifetime
     {
         byte[] bytes = new byte[size];
         new Random(seed).NextBytes(bytes);
+
+        // The first byte makes it a message of Raft.
+        if (size > 0) bytes[0] %= StraightLine.FirstRequestType;
         return ByteString.CopyFrom(bytes);
     }
 
