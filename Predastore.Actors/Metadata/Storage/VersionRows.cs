@@ -48,9 +48,14 @@ internal readonly struct VersionRows(MetadataWriter rows)
         }
 
         if (sole is not null)
+        {
+            // The survey of lost versions remembers the keys of rows.
+            rows.NoteReference(sole);
             rows.Delete(KeySchema.SoleVersion(row.BucketId, row.Key));
-        if (sole is not null && !replacesSole)
-            PutAtPosition(sole);
+            if (!replacesSole)
+                PutAtPosition(sole);
+        }
+
         PutAtPosition(row);
     }
 

@@ -84,6 +84,21 @@ public sealed class LossSpecs : HistoryBench
         Assert.NotNull(Bench.Counters().Loss.CurrentSurvey);
     }
 
+    // Its row then moves to another key of the database.
+    [Fact]
+    public async Task Lost_object_should_stay_listed_when_its_key_gets_a_second_version()
+    {
+        BucketRow bucket = Bench.Bucket();
+        Put(bucket, "k=1");
+        Lose(DataOf("b", "k"));
+        await SurveyAsync();
+
+        Bench.Versions("b", Versioning.Enabled);
+        Put(bucket, "k=2");
+
+        Assert.Equal(["b/k Noncurrent"], Lost().Select(Describe));
+    }
+
     [Fact]
     public async Task Lost_part_of_an_aborted_upload_should_need_no_decision()
     {
