@@ -11,7 +11,7 @@ namespace Predastore.Actors.Hosting;
 /// <summary>
 /// Passes the log lines of actors to the node's loggers, under the name of the class that wrote them. Our own lines keep their level. Akka's lines
 /// help developers more than operators, and <c>TopologyActor</c> reports membership, so Akka's information becomes debug output. Akka's warnings and
-/// errors lose their stack and are limited to a few a minute: somebody who probes the control port must not fill the disk with them.
+/// errors lose their stack, unless it shows a bug, and are limited to a few a minute: somebody who probes the control port must not fill the disk with them.
 /// </summary>
 internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
@@ -69,7 +69,8 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
         text = FirstLine(text);
         if (line.Cause is { } cause)
             text += ": " + FirstLine(cause.GetBaseException().Message);
-        Pass(dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)", null);
+        Pass(dropped == 0 ? text : $"{text} ({dropped} earlier lines of this class were suppressed)",
+            IsDefect(line.Cause) ? line.Cause : null);
 
         void Pass(string whole, Exception? shown)
         {
@@ -79,6 +80,10 @@ internal sealed class ActorLog : ActorBase, IRequiresMessageQueue<ILoggerMessage
             log.Log(level, ActorEvent, state, shown, static (entry, _) => entry.Text);
         }
     }
+
+    // No fault of a disk or a network explains these, and their messages do not say where they come from.
+    private static bool IsDefect(Exception? cause) => cause?.GetBaseException()
+        is NullReferenceException or IndexOutOfRangeException or InvalidCastException or KeyNotFoundException;
 
     private static bool HasLeftCluster()
         => Context.System.TryGetExtension(out Akka.Cluster.Cluster cluster) && cluster.IsTerminated;
