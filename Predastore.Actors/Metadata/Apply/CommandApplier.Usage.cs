@@ -40,7 +40,11 @@ internal sealed partial class CommandApplier
                 }
 
                 ulong bucketId = BinaryPrimitives.ReadUInt64BigEndian(cursor.Key[1..]);
-                bucket = bucket?.Id == bucketId ? bucket : _rows.Bucket(bucketId)!;
+                bucket = bucket?.Id == bucketId ? bucket : _rows.Bucket(bucketId);
+
+                // Only a diverged replica has such a row. It must keep running, so that the comparison can find and replace it.
+                if (bucket is null)
+                    continue;
                 if (table == KeySchema.VersionTable)
                 {
                     VersionRow row = VersionRow.Parser.ParseFrom(cursor.Value);

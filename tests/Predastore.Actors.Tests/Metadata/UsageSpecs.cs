@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Tests.Golden;
+using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Metadata;
@@ -48,6 +50,21 @@ public sealed class UsageSpecs : BenchSpecs
         _bench.Delete("b", "c");
 
         FinishAndCheck(_bench.Store);
+    }
+
+    [Fact]
+    public void Version_without_a_bucket_should_not_stop_the_count_of_a_diverged_replica()
+    {
+        _bench.RaiseTo(2);
+        _bench.Put(_bench.Bucket(), "k");
+        IOrderedKv database = new MemoryKvFactory().Open("/diverged", new OrderedKvOptions(WriteAheadLog: false));
+        using var store = new MetadataStore(database);
+        var stray = new VersionRow { BucketId = 99, Key = "stray", Position = new Position { Index = 1 } };
+        database.Write(new KvBatch().Put(KeySchema.VersionAt(stray), stray.ToByteArray()), sync: false);
+
+        store.Apply(_bench.Log);
+
+        FinishAndCheck(store);
     }
 
     [Theory]
