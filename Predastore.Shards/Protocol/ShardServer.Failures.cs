@@ -49,7 +49,13 @@ public sealed partial class ShardServer
                 if (exchange.Reader.Faulted)
                 {
                     int raw = await exchange.Stream.ReadAsync(waste, limit.Token).ConfigureAwait(false);
-                    if (raw == 0) break;
+                    if (raw == 0)
+                    {
+                        // Otherwise the stream is aborted, and QUIC drops the answer if the peer has not read it yet.
+                        exchange.Stream.CompleteReads();
+                        return;
+                    }
+
                     left -= raw;
                     continue;
                 }

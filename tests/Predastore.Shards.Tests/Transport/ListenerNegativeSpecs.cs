@@ -208,8 +208,11 @@ public sealed class ListenerNegativeSpecs
     public async Task Member_that_sends_garbage_should_get_an_error_and_lose_its_exchange_only(TransportKind kind)
     {
         await using TransportHarness harness = Start(kind);
-        await using (ITransportStream stream = await harness.Transport.OpenAsync(harness.Peer, default))
+
+        // The end of the exchange races with its answer.
+        for (int again = 0; again < 50; again++)
         {
+            await using ITransportStream stream = await harness.Transport.OpenAsync(harness.Peer, default);
             await stream.WriteAsync(Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\nHost: x\r\n\r\n"), last: true, default);
             using var reader = new FrameReader(stream);
             Assert.Equal(FrameType.Error, (await reader.NextAsync(default).AsTask().WaitAsync(Patience)).Type);
