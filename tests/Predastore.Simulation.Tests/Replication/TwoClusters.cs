@@ -161,6 +161,14 @@ internal abstract class TwoClusters : IDisposable
 
         // Stamps and retentions of wrong clocks lie in the past afterwards.
         World.Leap(ReplicationWorld.DayMs);
+
+        // No job records the time during a leap. After two months a site takes that for a jump, which ends no retention.
+        foreach (SimCluster cluster in Both.Where(one => one.Rows.Counters().IsClockAhead(World.NowMs)))
+        {
+            World.Note($"{cluster.Name} accepts its clock");
+            cluster.Must(new Command { RecordClock = new RecordClock { Accept = true } });
+        }
+
         Finish();
         World.Run(0);
     }
