@@ -77,10 +77,18 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
         ];
         SlotChange? lost = all.Find(
             change => change.After is { IsLive: true, Row.DeleteMarker: false } && !known.Contains(change.After.Core)
+                && !WasOverwrittenAfterRestore(change, known)
                 && !LostByRestore.Allows(_lostByRestore.Contains(change.After.Core))
                 && !DiffersAfterRestore.Allows(WasRestored && CoresOf(standby).Contains(change.After.Core)));
         Check(lost is null, $"{lost?.Slot} was acknowledged as {lost?.After}, and no site has it");
     }
+
+    // The restored site no longer had the null version that its client has overwritten, so no change names it as replaced.
+    private bool WasOverwrittenAfterRestore(SlotChange write, HashSet<string?> known)
+        => write.Slot.Id == VersionId.Null && ((SimCluster[])[east, west]).Any(site => site.Restores > 0
+            && site.Ledger.Ever.SkipWhile(change => !ReferenceEquals(change, write)).Skip(1).Any(
+                later => later.Slot == write.Slot && later.After is { Cause: Cause.Client, IsLive: true }
+                    && known.Contains(later.After.Core)));
 
     // What a site holds in a bucket that it has dropped does not count.
     private static SlotState? Held(SimCluster site, Slot slot)
