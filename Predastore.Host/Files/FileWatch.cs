@@ -21,6 +21,10 @@ internal abstract class FileWatch(string what, IReadOnlyList<string> files, bool
     // The first look counts as a change. The node has read the files long before this watch began, and they may have changed since.
     private string _known = "";
 
+    // Why the node cannot use the files as they are now.
+    private readonly HashSet<string> _refusals = [];
+    private bool _isRefused;
+
     public Job Job => new($"watch of {what}", JobEffects.None, often ? DevelopmentInterval : Interval, LookAsync);
 
     protected IReadOnlyList<string> Files => files;
@@ -32,19 +36,35 @@ internal abstract class FileWatch(string what, IReadOnlyList<string> files, bool
     internal void Look()
     {
         string now = Read(files);
-        if (now != (_seen ??= _first) || now == _known)
+        if (now != (_seen ??= _first))
         {
             _seen = now;
+            _refusals.Clear();
             return;
         }
 
+        if (now == _known)
+            return;
         HasSeenChange |= now != _first;
+        (_known, _isRefused) = ("", false);
         Renew();
-        _known = now;
+        if (!_isRefused)
+            _known = now;
     }
 
-    /// <summary>Called after each change, and again at the next look if it throws.</summary>
+    /// <summary>Called after each change, and again at the next look if it throws or calls <see cref="Refuse"/>.</summary>
     protected abstract void Renew();
+
+    /// <summary>
+    /// Makes the next look try again, because a reason can end without a change of the content: the permissions are corrected, or
+    /// the node learns that the cluster has retired a key.
+    /// </summary>
+    /// <returns>True if the reason is new, and should be logged.</returns>
+    protected bool Refuse(string reason)
+    {
+        _isRefused = true;
+        return _refusals.Add(reason);
+    }
 
     private Task LookAsync(JobRound round)
     {

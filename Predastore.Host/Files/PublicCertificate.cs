@@ -65,27 +65,33 @@ internal sealed partial class PublicCertificate
     }
 
     /// <summary>Takes new files while the node runs.</summary>
-    public FileWatch Watch(ILogger log, bool often, Action renewed) => new Renewal(_files, often, () =>
+    public FileWatch Watch(ILogger log, bool often, Action renewed) => new Renewal(_files, often, refuse =>
     {
-        Renew(log);
-        renewed();
+        if (Renew(log, refuse))
+            renewed();
     });
 
-    private void Renew(ILogger log)
+    // Returns true if any certificate is a new one.
+    private bool Renew(ILogger log, Func<string, bool> refuse)
     {
+        bool isAnyNew = false;
         foreach (PublicCertificate other in _others)
-            other.Renew(log);
+            isAnyNew |= other.Renew(log, refuse);
+        string before = Context.TargetCertificate.Thumbprint;
         try
         {
-            string before = Context.TargetCertificate.Thumbprint;
             _loaded = Load(_files);
-            if (Context.TargetCertificate.Thumbprint != before)
-                LogRenewed(log, Ends);
         }
         catch (StartupException error)
         {
-            LogRefused(log, error.Message, Ends);
+            if (refuse(error.Message))
+                LogRefused(log, error.Message, Ends);
         }
+
+        if (Context.TargetCertificate.Thumbprint == before)
+            return isAnyNew;
+        LogRenewed(log, Ends);
+        return true;
     }
 
     // A client can send any text as the name.
@@ -131,10 +137,10 @@ internal sealed partial class PublicCertificate
             + "The node keeps the old certificate, which expires on {Ends:yyyy-MM-dd}")]
     private static partial void LogRefused(ILogger log, string reason, DateTimeOffset ends);
 
-    private sealed class Renewal(CertificateFiles files, bool often, Action renew) : FileWatch(
+    private sealed class Renewal(CertificateFiles files, bool often, Action<Func<string, bool>> renew) : FileWatch(
         "the certificate for clients", [.. files.Others.Prepend(files).SelectMany(one => new[] { one.Cert, one.Key })], often)
     {
-        protected override void Renew() => renew();
+        protected override void Renew() => renew(Refuse);
     }
 
     private sealed record Loaded(SslStreamCertificateContext Context, string? Omitted);

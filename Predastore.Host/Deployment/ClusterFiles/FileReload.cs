@@ -26,7 +26,8 @@ internal sealed partial class FileReload(LocalMember member, FileInput input, IL
         }
         catch (Exception error) when (error is ClusterFileException or StartupException or IOException)
         {
-            LogRefused(log, error.Message);
+            if (Refuse(error.Message))
+                LogRefused(log, error.Message);
         }
     }
 

@@ -25,7 +25,8 @@ internal sealed partial class CertificateWatch(TlsFiles files, ClusterTrust trus
         }
         catch (Exception error) when (error is StartupException or InvalidDataException)
         {
-            LogRefused(log, error.Message, trust.Certificate.NotAfter.ToUniversalTime());
+            if (Refuse(error.Message))
+                LogRefused(log, error.Message, trust.Certificate.NotAfter.ToUniversalTime());
         }
     }
 

@@ -21,20 +21,22 @@ internal sealed partial class MasterKeyWatch(IReadOnlyList<string> files, Master
     protected override void Renew()
     {
         MasterKeys? read = null;
-        _warnings = [];
         try
         {
             read = MasterKeys.Load(Files);
             string before = Names();
             keys.Renew(read);
+            _warnings = [];
             if (HasSeenChange || Names() != before)
                 LogRenewed(log, Names());
         }
         catch (MasterKeyException error)
         {
-            if (read is not null)
-                _warnings = [$"it would fail to restart, because {error.Message}: put that key back into {Files[0]}"];
+            _warnings = read is null ? [] : [$"it would fail to restart, because {error.Message}: put that key back into {Files[0]}"];
             read?.Dispose();
+            if (!Refuse(error.Message))
+                return;
+
             // The reason would advise a new key, and that opens nothing.
             if (Files.FirstOrDefault(file => !Path.Exists(file)) is { } gone)
                 LogGone(log, gone);

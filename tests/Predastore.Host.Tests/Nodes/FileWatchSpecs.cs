@@ -15,10 +15,34 @@ public sealed class FileWatchSpecs
         Assert.Equal([false], watch.Reads);
     }
 
+    [Fact]
+    public void Refused_files_should_be_read_until_they_are_accepted_and_each_reason_logged_once()
+    {
+        var watch = new CountingWatch();
+
+        foreach (string? refusal in new[] { "permissions", "permissions", "a missing key", null, null })
+        {
+            watch.Refusal = refusal;
+            watch.Look();
+        }
+
+        Assert.Equal(4, watch.Reads.Count);
+        Assert.Equal(["permissions", "a missing key"], watch.Logged);
+    }
+
     private sealed class CountingWatch() : FileWatch("a file", [typeof(FileWatchSpecs).Assembly.Location], often: false)
     {
         public List<bool> Reads { get; } = [];
 
-        protected override void Renew() => Reads.Add(HasSeenChange);
+        public List<string> Logged { get; } = [];
+
+        public string? Refusal { get; set; }
+
+        protected override void Renew()
+        {
+            Reads.Add(HasSeenChange);
+            if (Refusal is not null && Refuse(Refusal))
+                Logged.Add(Refusal);
+        }
     }
 }
