@@ -45,8 +45,8 @@ internal static class HostStatus
 
     public static string Describe(this ClusterStatus status)
         => $"node {status.AnsweredBy} reports {status.Health}, disks {string.Join('/', status.Storages.Select(d => d.State))}, "
-        + $"{status.Redundancy?.DisksSpared} may fail, {status.Raft}, {string.Join(' ', status.Maintenance.Work)} "
-        + string.Join(' ', status.Warnings);
+        + $"{status.Redundancy?.DisksSpared} may fail, {status.Raft}, {string.Join(' ', status.Maintenance.Work)}"
+        + string.Concat(status.Warnings.Select(warning => $"\n{warning}"));
 
     /// <summary>Waits for a leader. Ask just before a fault, because load can move the leadership.</summary>
     public static async Task<int> LeaderAsync(this ServerHosts hosts)
