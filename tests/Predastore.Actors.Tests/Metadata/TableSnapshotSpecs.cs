@@ -88,6 +88,24 @@ public sealed class TableSnapshotSpecs : IDisposable
     }
 
     [Fact]
+    public void Snapshot_that_would_take_the_last_free_bytes_should_be_refused()
+    {
+        var disk = new SmallDisk { FreeBytes = 1 << 20 };
+        using MetadataMachine small = Open("small", disk);
+        ISnapshotSource tables = _leader.TakeTables()!;
+        byte[] bytes = Snapshots.Read(tables);
+
+        IOException refusal = Assert.Throws<IOException>(
+            () => Snapshots.Receive(small, tables.Position, bytes, bytes.Length, tables: true));
+
+        Assert.Contains("has room for only 0 MiB", refusal.Message);
+        Assert.InRange(bytes.Length, 1, disk.FreeBytes);
+        disk.FreeBytes = 8 << 20;
+        small.Install(Snapshots.Receive(small, tables.Position, bytes, bytes.Length, tables: true));
+        Assert.Equal(tables.Position, small.Applied);
+    }
+
+    [Fact]
     public void Start_should_delete_the_checkpoint_that_a_crash_has_left()
     {
         using ISnapshotSource tables = _leader.TakeTables()!;
@@ -107,10 +125,17 @@ public sealed class TableSnapshotSpecs : IDisposable
     private string[] Directories(string replica)
         => [.. Directory.GetDirectories(Path.Combine(_folder.Path, replica)).Select(path => Path.GetFileName(path))];
 
-    private MetadataMachine Open(string name)
+    private MetadataMachine Open(string name, IDisk? disk = null)
     {
-        var machine = new MetadataMachine(Path.Combine(_folder.Path, name), new FileDisk(), new RocksKvFactory());
+        var machine = new MetadataMachine(Path.Combine(_folder.Path, name), disk ?? new FileDisk(), new RocksKvFactory());
         machine.Open("");
         return machine;
+    }
+
+    private sealed class SmallDisk() : DiskWrapper(new FileDisk())
+    {
+        public long FreeBytes { get; set; }
+
+        public override DiskSpace Space(string path) => new(1 << 30, FreeBytes);
     }
 }
