@@ -22,7 +22,8 @@ internal static class ReplicationFaultTexts
         ReplicationFaultKind.Quota =>
             "The target bucket has reached its quota. Ask the administrator of the replication target to raise it.",
         ReplicationFaultKind.Locked =>
-            "A retention period has not expired yet according to the clock of the replication target. Wait until it expires.",
+            "A retention period has not expired yet according to the clock of the replication target. Wait until it expires. "
+            + "If it has, ask an administrator whether 's3d status' of the target reports a clock jump.",
         ReplicationFaultKind.Clock => "The clocks of the two stores differ too much. Ask an administrator to synchronize them.",
         ReplicationFaultKind.Key =>
             "A KMS key is missing or disabled in one of the stores. Ask an administrator to add or enable it.",
