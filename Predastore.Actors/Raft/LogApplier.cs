@@ -34,6 +34,9 @@ internal sealed class LogApplier(
     /// <summary>The last entry whose result the loop has taken.</summary>
     public LogPosition Applied { get; private set; } = state.Applied;
 
+    /// <summary>The last entry of the batch that has failed; null if none has.</summary>
+    public ulong? FailedUpTo { get; private set; }
+
     /// <summary>Batches whose results the loop has not taken yet.</summary>
     public int Pending { get; private set; }
 
@@ -77,6 +80,7 @@ internal sealed class LogApplier(
         if (!_finished.TryDequeue(out batch))
             return false;
         (Pending, BusyTicks) = (Pending - 1, 0);
+        FailedUpTo = batch.Failure is null ? null : batch.Entries[^1].Index;
         batch.Failure?.Throw();
         Applied = PositionOf(batch.Entries[^1]);
         return true;

@@ -153,7 +153,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
             return;
         }
 
-        _group.Report(null);
+        _group.Report(settings.ApplyFailures.Fault);
         settings.ReplayFailures.NoteSuccess();
         _ticks = StartTicks(Context.System.Scheduler.Advanced);
         _turns.Serve(message => _ticks.Deliver(_loop, message));

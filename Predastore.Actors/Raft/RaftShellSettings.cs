@@ -55,6 +55,9 @@ public sealed record RaftShellSettings(
     /// <summary>Outlives the actors that fail to recover.</summary>
     internal ReplayFailures ReplayFailures { get; init; } = new();
 
+    /// <summary>Outlives the actors that fail to apply an entry.</summary>
+    internal ApplyFailures ApplyFailures { get; init; } = new();
+
     /// <summary>
     /// True once the cluster has the feature level for the history and for snapshots that resume. Asked by the replica's thread.
     /// </summary>

@@ -69,7 +69,16 @@ internal sealed partial class ReplicaLoop
             Halt(unknown.Message);
             return;
         }
+        catch (Exception error) when (_applier.FailedUpTo is { } index && _node.Log.Membership.Voters.Length > 1)
+        {
+            _settings.ApplyFailures.Note(index, error);
+            if (_settings.ApplyFailures.Fault is { } fault)
+                _group.Report(fault);
+            throw;
+        }
 
+        if (_settings.ApplyFailures.NoteApplied(Applied))
+            _group.Report(null);
         if (Applied < _journalEnd)
             _group.Rebuild.Advance();
         if (_node.IsInstalling)

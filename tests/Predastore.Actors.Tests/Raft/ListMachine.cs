@@ -39,6 +39,9 @@ internal sealed class ListMachine(string root) : IStateMachine
     /// <summary>What opening throws; null for nothing.</summary>
     public Exception? OpenFailure { get; set; }
 
+    /// <summary>What applying a command throws; null for nothing.</summary>
+    public Exception? ApplyFailure { get; set; }
+
     /// <summary>What the group has recorded of each replica.</summary>
     public Dictionary<ReplicaId, ReplicaStart> Starts { get; } = [];
 
@@ -85,6 +88,8 @@ internal sealed class ListMachine(string root) : IStateMachine
                     string line = Encoding.UTF8.GetString(entries[i].Command.Span);
                     if (line.StartsWith('?'))
                         throw new UnknownCommandException("a command of a newer program");
+                    if (ApplyFailure is { } failure)
+                        throw failure;
                     _lines.Add(line);
                     results[i] = BitConverter.GetBytes(_lines.Count);
                 }

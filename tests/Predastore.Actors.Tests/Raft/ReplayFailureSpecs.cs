@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Google.Protobuf;
 using Predastore.Actors.Raft;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -23,5 +24,40 @@ public sealed class ReplayFailureSpecs
 
         await ShellBench.UntilAsync(() => !reasons.IsEmpty);
         Assert.Contains("run out of memory", Assert.Single(reasons));
+    }
+
+    [Fact]
+    public async Task Replica_that_keeps_failing_at_an_entry_should_have_a_fault_until_it_applies_it()
+    {
+        await using var bench = new ShellBench();
+        bench.Machine.ApplyFailure = new KeyNotFoundException("no such row");
+        await bench.StartAsync();
+
+        await AppendUntilAsync(() => bench.Group.Fault is not null);
+        Assert.Equal(new(ReplicaFaultKind.Damaged, "it cannot apply the log up to entry 1: no such row"), bench.Group.Fault);
+
+        bench.Machine.ApplyFailure = null;
+        await AppendUntilAsync(() => bench.Group.Fault is null);
+        Assert.Equal(["x"], bench.Machine.Lines);
+
+        Task AppendUntilAsync(Func<bool> holds) => ShellBench.UntilAsync(() =>
+        {
+            var entry = new Entry { Index = 1, Term = 2, Kind = EntryKind.EntryCommand, Data = ByteString.CopyFromUtf8("x") };
+            bench.From(2, new RaftMessage { Type = MessageType.MessageAppend, Term = 2, Commit = 1, Entries = { entry } });
+            return holds();
+        });
+    }
+
+    [Fact]
+    public void Failures_of_the_drive_and_single_failures_should_be_no_fault()
+    {
+        var failures = new ApplyFailures();
+        for (ulong index = 1; index < 10; index++)
+        {
+            Array.ForEach([1, 2, 3], _ => failures.Note(index, new IOException("No space left on device")));
+            failures.Note(index, new KeyNotFoundException());
+            Assert.Null(failures.Fault);
+            failures.NoteApplied(index);
+        }
     }
 }

@@ -15,6 +15,8 @@ namespace Predastore.Cluster.Tests.Holds;
 /// <summary>One of three replicas has a row that differs, with valid checksums.</summary>
 public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
 {
+    private const string Unparsable = "While parsing a protocol message";
+
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     [Fact]
@@ -88,6 +90,47 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
         });
     }
 
+    [Fact]
+    public Task Replica_that_cannot_apply_a_command_should_be_replaced()
+        => ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
+        {
+            cluster.Logs.Expect(Unparsable);
+            await cluster[3].TerminateAsync();
+            Plant(cluster.Files.DbFolder(3), KeySchema.Bucket("later"), [0xFF]);
+            await cluster.Client().PutBucketAsync("later");
+            cluster.StartNode(3);
+
+            await cluster.UntilAsync(
+                () => File.Exists(Path.Combine(cluster.Files.DbFolder(3), "quarantine/1/identity")), "the quarantine");
+            Assert.True(cluster.HasLogged(3, "cannot apply the log"), cluster.Tails);
+            await cluster.StatusAsync(3, status => status.Raft is { Voters: 3, VotersReachable: 3 }, Limit);
+            await RequireAgreementAsync(cluster);
+        });
+
+    [SkippableFact]
+    public async Task Command_that_no_replica_can_apply_should_replace_none()
+    {
+        ChaosOptions.RequireLong();
+        await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
+        {
+            cluster.Logs.Expect(Unparsable);
+            foreach (int node in cluster.Nodes)
+            {
+                await cluster[node].TerminateAsync();
+                Plant(cluster.Files.DbFolder(node), KeySchema.Bucket("later"), [0xFF]);
+                await cluster.StartAllAsync();
+            }
+
+            await Assert.ThrowsAnyAsync<Exception>(() => cluster.OnceClient().PutBucketAsync("later"));
+
+            await cluster.UntilAsync(
+                () => cluster.Nodes.All(node => cluster.HasLogged(node, "cannot apply the log")), "the fault of each replica");
+            await UntilAsync(cluster, status => status.Warns("cannot apply the log"));
+            Assert.DoesNotContain(cluster.Nodes, node => Path.Exists(Path.Combine(cluster.Files.DbFolder(node), "quarantine")));
+            await cluster.KillAsync(1, 2, 3);
+        });
+    }
+
     /// <summary>Starts a scrub, and waits until a new comparison has so many equal hashes.</summary>
     internal static async Task RequireAgreementAsync(ServerHosts cluster, string count = "3 of 3")
     {
@@ -108,13 +151,18 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     // No command writes this row, so the replay of the log cannot undo it.
     private static void Plant(string replica)
     {
+        var row = new VersionRow { BucketId = 99, Key = "stray", Position = new Position { Index = 1 } };
+        Plant(replica, KeySchema.VersionAt(99, row.Key, row.Position), row.ToByteArray());
+    }
+
+    private static void Plant(string replica, byte[] key, byte[] value)
+    {
         string state = Assert.Single(Directory.GetDirectories(ReplicaFolder.StateOf(replica)));
         using IOrderedKv database = new RocksKvFactory().Open(state, new OrderedKvOptions(WriteAheadLog: false));
 
         // A node may stop before its first flush. Its state is then empty, and needs the schema version that a store writes.
         using var store = new MetadataStore(database);
-        var row = new VersionRow { BucketId = 99, Key = "stray", Position = new Position { Index = 1 } };
-        database.Write(new KvBatch().Put(KeySchema.VersionAt(99, row.Key, row.Position), row.ToByteArray()), sync: false);
+        database.Write(new KvBatch().Put(key, value), sync: false);
         database.Flush();
     }
 }

@@ -1,0 +1,41 @@
+using Google.Protobuf;
+
+namespace Predastore.Actors.Raft;
+
+/// <summary>
+/// Notices a replica that fails at the same entries after each restart, as it does if one of its rows is wrong. Its node replaces
+/// it only after a read at the leader, which has then applied those entries. So a command that no replica can apply replaces none.
+/// One actor at a time.
+/// </summary>
+internal sealed class ApplyFailures
+{
+    private const int FailuresMax = 3;
+
+    // The entry that fails is at or before this index. Batches end elsewhere after a restart.
+    private ulong _end = ulong.MaxValue;
+    private int _failures;
+
+    /// <summary>Null unless the replica keeps failing.</summary>
+    public ReplicaFault? Fault { get; private set; }
+
+    /// <summary>Notes that a batch has failed. Drives and memory have their own repairs.</summary>
+    public void Note(ulong lastIndex, Exception error)
+    {
+        if (error.GetBaseException() is OutOfMemoryException or ObjectDisposedException
+            or (IOException and not InvalidProtocolBufferException))
+            return;
+        _end = Math.Min(_end, lastIndex);
+        if (++_failures >= FailuresMax)
+            Fault ??= new(ReplicaFaultKind.Damaged, $"it cannot apply the log up to entry {_end}: {error.Message}");
+    }
+
+    /// <summary>Notes the progress of the replica. Returns true if that ends its <see cref="Fault"/>.</summary>
+    public bool NoteApplied(ulong index)
+    {
+        if (index < _end)
+            return false;
+        bool hadFault = Fault is not null;
+        (_end, _failures, Fault) = (ulong.MaxValue, 0, null);
+        return hadFault;
+    }
+}
