@@ -1,3 +1,4 @@
+using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Actors.Raft.Repair;
 using Predastore.Shards.Disk;
 
@@ -20,6 +21,12 @@ internal static class MirrorFiles
     /// <summary>The folders of a copy that only the primary keeps current.</summary>
     public static IEnumerable<string> Caches(IDisk disk, MirrorPlace place)
         => Entries(disk, place).Where(name => name is not (Journal or State) && Directory.Exists(place[name]));
+
+    /// <summary>The snapshots that a place was sending as the primary. They keep replaced tables on its disk.</summary>
+    public static IEnumerable<string> SentSnapshots(IDisk disk, MirrorPlace place)
+        => from name in disk.Exists(place[State]) ? disk.List(place[State]) : []
+           where name.StartsWith(ReplicaFolder.OutgoingPrefix, StringComparison.Ordinal)
+           select Path.Combine(State, name);
 
     /// <summary>Gives a place a file of another, unless it has the same.</summary>
     public static void Copy(IDisk disk, string name, MirrorPlace from, MirrorPlace to)

@@ -175,7 +175,8 @@ internal sealed class ReplicaMirror : IDisposable
         _set.Each(place =>
         {
             JournalRewrite.Resume(disk, place[MirrorFiles.Journal]);
-            foreach (string name in place == _set.Primary ? [MirroredState.Outgoing] : MirrorFiles.Caches(disk, place))
+            IEnumerable<string> caches = place == _set.Primary ? [MirroredState.Outgoing] : MirrorFiles.Caches(disk, place);
+            foreach (string name in caches.Concat(MirrorFiles.SentSnapshots(disk, place)))
                 disk.DeleteDirectory(place[name]);
             foreach (string name in place == source ? [] : names)
                 MirrorFiles.Copy(disk, name, source, place);

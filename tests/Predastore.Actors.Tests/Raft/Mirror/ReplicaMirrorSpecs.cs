@@ -338,6 +338,22 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         Assert.Equal(4, _replica.Copies);
     }
 
+    [Fact]
+    public void Start_should_delete_the_snapshot_that_a_crash_has_left_on_a_former_primary()
+    {
+        Begin(_replica);
+        _replica.SaveCheckpoint("outgoing-1");
+        _replica.Stop();
+        string saved = Assert.Single(Directory.GetDirectories(_replica[0], "outgoing-1", SearchOption.AllDirectories));
+        string state = Assert.Single(Directory.GetDirectories(_replica[1], MirrorFiles.State, SearchOption.AllDirectories));
+        Directory.Move(saved, Path.Combine(state, "outgoing-1"));
+
+        _replica.Start();
+
+        Assert.Empty(Directory.GetDirectories(state, "outgoing-*"));
+        Assert.Equal(3, _replica.Copies);
+    }
+
     public void Dispose() => _replica.Dispose();
 
     // A store with one copy, which then gets more.
