@@ -4,8 +4,8 @@ namespace Predastore.Actors.Raft;
 
 /// <summary>
 /// Notices a replica that fails at the same entries after each restart, as it does if one of its rows is wrong. Its node replaces
-/// it only after a read at the leader, which has then applied those entries. So a command that no replica can apply replaces none.
-/// One actor at a time.
+/// it only after a read at the leader, which has then applied those entries. So a command that no replica can apply replaces
+/// none. One actor at a time.
 /// </summary>
 internal sealed class ApplyFailures
 {

@@ -32,7 +32,8 @@ internal sealed partial class MasterKeyWatch(IReadOnlyList<string> files, Master
         }
         catch (MasterKeyException error)
         {
-            _warnings = read is null ? [] : [$"it would fail to restart, because {error.Message}: put that key back into {Files[0]}"];
+            _warnings = read is null ? []
+                : [$"it would fail to restart, because {error.Message}: put that key back into {Files[0]}"];
             read?.Dispose();
             if (!Refuse(error.Message))
                 return;
