@@ -251,6 +251,7 @@ internal sealed class NodeReplica : IDisposable
             Readable = replica.Readable && !IsOutOfService,
             Unverified = !Raft.IsVerified,
             Full = !_space.HasRoom,
+            OthersFull = Leads && Raft.Group.AreOthersFull,
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
             BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),

@@ -32,6 +32,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>While it is set, the replica starts with <see cref="RaftNode.Abstains"/>.</summary>
     internal bool MayBeStale { get; set; }
 
+    /// <summary>True if so many other voters have reported a full disk that a leader refuses new objects.</summary>
+    internal bool AreOthersFull { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>True while the disk of the replica returns errors or hangs. Quick.</summary>
     internal Func<bool> HasDiskFault { get; set; } = static () => false;
 

@@ -75,6 +75,9 @@ internal sealed partial class ReplicaLoop
 
     private bool AllowsGrowth() => _voterDisks.AllowGrowth(_settings.HasRoom(), _node.Log.Membership, Now);
 
+    private void PublishVoterDisks()
+        => _group.AreOthersFull = !_voterDisks.AllowGrowth(leaderHasRoom: true, _node.Log.Membership, Now);
+
     private DiskCondition OwnDisk()
     {
         if (_group.HasDiskFault())
@@ -113,6 +116,7 @@ internal sealed partial class ReplicaLoop
         if (Now - _pingedAt < PingInterval() || !members.IsVoter(_settings.Self))
             return;
         _pingedAt = Now;
+        PublishVoterDisks();
         ReachPing ping = Stamped(new ReachPing { From = _settings.Self.ToWire(), Sent = (ulong)_pingedAt.Ticks });
         foreach (ReplicaId voter in members.Voters.Where(voter => voter != _settings.Self))
             _settings.Peers.Send(voter.Node, ping);
@@ -142,6 +146,7 @@ internal sealed partial class ReplicaLoop
         bool isUnfit = pong.ReachUs == 0 || pong.Disk is DiskCondition.Full or DiskCondition.Failing;
         _reach.Take(from, roundTrip, isUnfit ? null : TimeSpan.FromMicroseconds(pong.ReachUs), now);
         _voterDisks.Take(from, pong.Disk, now);
+        PublishVoterDisks();
         if (_node.Role == RaftRole.Leader && pong.Disk == DiskCondition.Good)
             LeaveBadDisk(from);
         if (_node.Role != RaftRole.Leader

@@ -34,6 +34,19 @@ internal static class MetadataProblems
 
     public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
     {
+        // The leader hears of free space up to a second later than the status does.
+        string full = inputs.Reports.Values.Any(report => report.Replica is { OthersFull: true })
+            ? Severity.Degraded
+            : Severity.Warning;
+        if (full == Severity.Degraded && !inputs.Reports.Values.Any(report => report.Replica is { Full: true }))
+        {
+            yield return MetadataFull.Of(
+                OfMetadata, "Uploads fail until the leader has heard that the metadata disks have room again.") with
+            {
+                Severity = full,
+            };
+        }
+
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
             if (report.Replica is not { } replica)
@@ -46,7 +59,10 @@ internal static class MetadataProblems
                 yield return MetadataFull.OfHost(
                     status, node,
                     $"The metadata disk of node {node} is full (uploads fail if most metadata disks are): "
-                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node)));
+                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node))) with
+                {
+                    Severity = full,
+                };
             }
 
             if (replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && map.DbOf(node) is not null)

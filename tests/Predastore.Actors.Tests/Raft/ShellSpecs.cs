@@ -170,8 +170,10 @@ public sealed class ShellSpecs
             await ShellCluster.ProposeAsync(node, "frees");
         }
 
-        // The leader learns of the others' room with its next ping.
+        // The leader learns of the others' room with its next ping, and shows what it knows.
+        await Poll.UntilAsync(() => leader.Group.AreOthersFull, TimeSpan.FromSeconds(30));
         Volatile.Write(ref hasRoom, true);
+        await Poll.UntilAsync(() => cluster.Running.All(node => !node.Group.AreOthersFull), TimeSpan.FromSeconds(30));
         await Poll.UntilAsync(
             async () => await other.Group.Propose("grows"u8.ToArray(), TimeSpan.FromSeconds(20), grows: true)
                 is not { Outcome: ProposeOutcome.Full },

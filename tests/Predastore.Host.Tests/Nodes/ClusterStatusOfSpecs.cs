@@ -38,6 +38,18 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
             disk => Assert.StartsWith("Disk 3 of node 3 is slow", disk, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(true, false, ClusterHealth.Warning, "The metadata disk of node 2 is full")]
+    [InlineData(true, true, ClusterHealth.Degraded, "The metadata disk of node 2 is full")]
+    [InlineData(false, true, ClusterHealth.Degraded, "Uploads fail until the leader has heard")]
+    public void Health_should_be_degraded_while_the_leader_refuses_uploads(bool isFull, bool refuses, string health, string text)
+    {
+        (Reports[2].Replica.Full, Reports[1].Replica.OthersFull) = (isFull, refuses);
+
+        Assert.Equal(health, Make().Health);
+        Assert.StartsWith(text, Assert.Single(Make().Warnings), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Whole_cluster_should_be_ok_with_its_numbers()
     {
