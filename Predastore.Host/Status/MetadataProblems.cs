@@ -34,18 +34,12 @@ internal static class MetadataProblems
 
     public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
     {
+        bool refusesUploads = inputs.Reports.Values.Any(report => report.Replica is { OthersFull: true });
+        ProblemKind full = refusesUploads ? MetadataFull with { Severity = Severity.Degraded } : MetadataFull;
+
         // The leader hears of free space up to a second later than the status does.
-        string full = inputs.Reports.Values.Any(report => report.Replica is { OthersFull: true })
-            ? Severity.Degraded
-            : Severity.Warning;
-        if (full == Severity.Degraded && !inputs.Reports.Values.Any(report => report.Replica is { Full: true }))
-        {
-            yield return MetadataFull.Of(
-                OfMetadata, "Uploads fail until the leader has heard that the metadata disks have room again.") with
-            {
-                Severity = full,
-            };
-        }
+        if (refusesUploads && !inputs.Reports.Values.Any(report => report.Replica is { Full: true }))
+            yield return full.Of(OfMetadata, "Uploads fail until the leader has heard that the metadata disks have room again.");
 
         foreach ((uint node, NodeReport report) in inputs.Reports.OrderBy(report => report.Key))
         {
@@ -56,13 +50,10 @@ internal static class MetadataProblems
                 yield return ReplicaFailed.OfHost(status, node, $"{subject} is {replica.Role}: {replica.Reason}");
             if (replica.Full)
             {
-                yield return MetadataFull.OfHost(
+                yield return full.OfHost(
                     status, node,
                     $"The metadata disk of node {node} is full (uploads fail if most metadata disks are): "
-                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node))) with
-                {
-                    Severity = full,
-                };
+                    + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node)));
             }
 
             if (replica.Role is ReplicaRoles.Waiting or ReplicaRoles.Removed && map.DbOf(node) is not null)
