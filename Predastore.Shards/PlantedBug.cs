@@ -122,6 +122,15 @@ internal enum PlantedBug
     /// <summary>Tags and locks that were read before the cut of a move count as final.</summary>
     HeadersNotReadAgain,
 
+    /// <summary>A key is deleted at the source of a migration before all its versions are copied.</summary>
+    UncopiedKeyReclaimed,
+
+    /// <summary>A version is removed because the source lacks it, although the migration has deleted it there.</summary>
+    ReclaimedKeyFollowed,
+
+    /// <summary>The reader of MinIO's drives exchanges two data shards, so their bit rot checksums still match.</summary>
+    MinioShardsSwapped,
+
     /// <summary>A listing that was read before the cut of a move is merged after it.</summary>
     StaleListingMerged,
 

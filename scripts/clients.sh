@@ -94,6 +94,7 @@ download() {
     minio-mc) from_conda minio-client mc minio-mc ;;
     minio) from_conda minio-server minio minio ;;
     minio-2024) from_conda minio-server=2024.02.06 minio minio-2024 ;;
+    minio-2023) from_conda minio-server=2023.08.23 minio minio-2023 ;;
     minio-python) from_conda minio=7.2.20 python minio-python ;;
     s5cmd) from_conda s5cmd s5cmd s5cmd ;;
     garage) from_conda garage garage garage ;;
@@ -106,7 +107,7 @@ download() {
 }
 
 (($# > 0)) || set -- aws boto3 rclone restic s3cmd sdk-js nats-server promtool playwright minio minio-2024 minio-mc s5cmd weed helm \
-  sdk-js-2 delta-python nginx haproxy caddy traefik minio-python slapd mailpit
+  sdk-js-2 delta-python nginx haproxy caddy traefik minio-python slapd mailpit minio-2023
 for name in "$@"; do
   have "$name" && continue
   if ! tried_today "$name"; then

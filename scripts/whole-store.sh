@@ -7,7 +7,7 @@
 #   --jobs N             seeds at the same time (default 3)
 # It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program (default: the last release),
 # WHOLE_STORE_TESTS the built assembly of the cluster tests, and WHOLE_STORE_RESULTS the directory for requests and logs.
-# It needs root, loop devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs.
+# It needs root, loop devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs. clients.sh downloads MinIO.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -38,6 +38,7 @@ done
 unshare --net --mount true || die "the whole-store test needs root, to make namespaces and mount drives"
 
 require_dotnet
+with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" minio minio-2023
 project=$ROOT/tests/Predastore.Cluster.Tests
 assembly=${WHOLE_STORE_TESTS:-$project/bin/Release/net11.0/Predastore.Cluster.Tests.dll}
 [[ -n ${WHOLE_STORE_TESTS:-} ]] \

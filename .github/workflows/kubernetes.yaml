@@ -30,6 +30,8 @@ jobs:
       - uses: azure/setup-helm@v4
       - uses: helm/kind-action@v1
         with: {cluster_name: kind}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
       - run: pip install boto3 PyYAML
       - name: Build the images of this commit and of 0.4.0
         run: |
@@ -41,4 +43,11 @@ jobs:
           git worktree add --detach "$RUNNER_TEMP/old" ccff4c1
           build . test
           build "$RUNNER_TEMP/old" 0.4.0
-      - run: tests/kubernetes/run.py --kubeconfig ~/.kube/config --image predastore:test --old-image predastore:0.4.0
+      - name: Build an image of MinIO
+        run: |
+          micromamba create --yes --quiet --prefix "$RUNNER_TEMP/minio" --override-channels -c conda-forge minio-server
+          printf 'FROM debian:13-slim\nCOPY minio /usr/bin/\n' | docker build --file - --tag minio:test "$RUNNER_TEMP/minio/bin"
+          kind load docker-image minio:test
+      - run: >-
+          tests/kubernetes/run.py --kubeconfig ~/.kube/config --image predastore:test --old-image predastore:0.4.0
+          --minio-image minio:test

@@ -45,8 +45,8 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
         {
             foreach (BucketRow bucket in page.Buckets.Where(bucket => string.CompareOrdinal(bucket.Name, fromBucket) >= 0))
             {
-                // Older versions, tags and locks may still come.
-                if (bucket.Move is not null && !Planted.Has(PlantedBug.LoneMarkerExpiredEarly))
+                if (!await HasAllVersionsAsync(bucket, cancel).ConfigureAwait(false)
+                    && !Planted.Has(PlantedBug.LoneMarkerExpiredEarly))
                     continue;
                 LifecycleRules? rules = LifecycleOf.Rules(bucket, out IReadOnlyList<int> unclear);
                 if (unclear.Count > 0)
@@ -61,6 +61,14 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
         round.Progress = null;
     }
+
+    // A migration may still bring older versions, until it has compared every key with its source and verified that. And an
+    // undecided version may not exist, although it makes the one below it noncurrent.
+    private async Task<bool> HasAllVersionsAsync(BucketRow bucket, CancellationToken cancel) => bucket.Move is null
+        || (parts.Cluster.Current?.FeatureLevel >= Feature.Reclaim
+            && await parts.QueryAsync(new Query { ListMoves = new ListMoves { Bucket = bucket.Name } }, cancel)
+                .ConfigureAwait(false)
+                is { Moves.Moves: [{ HasAllVersions: true, Sizes.Doubtful: 0 }] });
 
     [LoggerMessage(1, LogLevel.Information, "Lifecycle rules of bucket {Bucket}: "
         + "{Deleted} versions deleted, {Moved} changed storage class, {Aborted} uploads aborted")]
@@ -139,6 +147,9 @@ internal sealed partial class LifecycleWork(MaintenanceParts parts, LifecycleClo
 
         private async Task DecideAsync(FoundVersion found, CancellationToken cancel)
         {
+            // Its tags and locks are still in the source of a migration. So are the older versions of a key that no listing shows.
+            if (found.Row.Headers != HeadersRead.HeadersFinal || (found.Row.Unlisted && bucket.Move is not null))
+                return;
             (LifecycleStep step, string storageClass) = LifecycleDecider.Decide(rules, found, clock, _nowMs);
             switch (step)
             {

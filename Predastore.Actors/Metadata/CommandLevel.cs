@@ -68,6 +68,7 @@ public static class CommandLevel
             From(Feature.RemoteUses, command.PutRemote is not { NotForSite: false, NotForMigration: false })),
         Op.RemoveRemote => Feature.Moves,
         Op.ChangeMove => Of(command.ChangeMove),
+        Op.MergeListing when command.MergeListing.Found.Concat(command.MergeListing.Gone).Any(HasDriveFacts) => Feature.Reclaim,
         Op.MergeListing => command.MergeListing.Mode == MergeMode.MergeVerify ? Feature.VerifiedMoves : Feature.Moves,
         Op.VerifyMove => Feature.VerifiedMoves,
         Op.CountUsage or Op.SetAccountQuota => Feature.Quotas,
@@ -157,17 +158,24 @@ public static class CommandLevel
 
     private static uint Of(PutVersion put) => Highest(
         From(Feature.Events, put.Origin is not null), From(Feature.QuickWrites, put.DecidedOn is not null), Of(put.Version), Of(put.Data),
-        From(Feature.Moves, put.Fill is not null), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null),
+        Of(put.Fill), From(Feature.Stamps, put.Merge), From(Feature.Links, put.Link is not null),
         From(Feature.Rewind, put.Source?.Until > 0));
 
     private static uint Of(PutPart put) => Highest(
-        Of(put.Part), Of(put.Data), From(Feature.Moves, put.Fill is not null), From(Feature.Links, put.Link is not null),
+        Of(put.Part), Of(put.Data), Of(put.Fill), From(Feature.Links, put.Link is not null),
         From(Feature.SharedParts, put.Shared is not null));
 
-    private static uint Of(ChangeMove change)
-        => change.CurrentOnly || change.Accept || change.Notes.Any(note => note.Kind == NoteKind.NoteMismatch)
-            ? Feature.VerifiedMoves
-            : Feature.Moves;
+    private static uint Of(ChangeMove change) => Highest(
+        Feature.Moves,
+        From(Feature.VerifiedMoves,
+            change.CurrentOnly || change.Accept || change.Notes.Any(note => note.Kind == NoteKind.NoteMismatch)),
+        From(Feature.Reclaim, change is not { Consent: null, StopReclaim: false, Progress: null }
+            || change.Notes.Any(note => note.Kind == NoteKind.NoteKept)));
+
+    private static uint Of(Fill? fill) => fill is null ? 1 : Highest(
+        Feature.Moves, From(Feature.Reclaim, fill.Proof != CopyProof.Unknown || HasDriveFacts(fill.Version)));
+
+    private static bool HasDriveFacts(ListedVersion? listed) => listed is { StoredSize: > 0 } or { IsDoubtful: true };
 
     private static uint Of(DataRow? data) => Highest(
         From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }),
@@ -225,6 +233,7 @@ public static class CommandLevel
         From(Feature.InnerSeals, version?.InnerSeal is not null),
         From(Feature.Stamps, version is { Stamps: not null } or { ForeignId.Length: > 0 }),
         From(Feature.Moves, version is { Remote: not null } or { Unlisted: true } or { OldKmsKey.Length: > 0 }),
+        From(Feature.Reclaim, version?.Remote is { StoredSize: > 0 } or { IsDoubtful: true }),
         From(Feature.Moves, version is { Headers: not HeadersRead.HeadersFinal }),
         From(Feature.Links, version is { Replica: true } or { Expired: true }),
         From(Feature.Admission, version?.Local is not null),

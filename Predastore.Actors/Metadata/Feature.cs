@@ -385,4 +385,10 @@ public static class Feature
 
     /// <summary>A node says in time that it accepts a shard, even if the commit has arrived already and is slow.</summary>
     public const uint WholeShards = 6;
+
+    /// <summary>A migration plans its space, records what proves each copy, and can delete migrated keys at its source.</summary>
+    public const uint Reclaim = 6;
+
+    /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
+    public const uint MinioDrives = 6;
 }

@@ -29,6 +29,15 @@ public sealed partial class KeyRange
         ? ""
         : Encoding.UTF8.GetString(bound.AsSpan(..^1)) + (bound[^1] == 0xFF ? HighestCharacter : "");
 
+    /// <summary>A marker with which a listing starts at a key, or very shortly before it.</summary>
+    public static string MarkerBefore(string key)
+    {
+        Rune.DecodeLastFromUtf16(key, out Rune last, out int length);
+        return last.Value > ' ' && Rune.TryCreate(last.Value - 1, out Rune lower)
+            ? $"{key[..^length]}{lower}{HighestCharacter}"
+            : key[..^length];
+    }
+
     /// <summary>The order of two keys in a listing.</summary>
     public static int Compare(string left, string right)
     {

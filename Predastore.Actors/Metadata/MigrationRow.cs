@@ -13,9 +13,35 @@ public sealed partial class MigrationRow
     public bool OnlyFailuresAreLeft => PendingVersions == FailedSince;
 
     /// <summary>True if the final verification is over, and has found mismatches that nobody has accepted.</summary>
-    public bool HasOpenMismatches => !Accept && Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: > 0 };
+    public bool HasOpenMismatches
+        => !Accept && Reclaim is null && Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: > 0 };
 
     /// <summary>True if nothing keeps the migration from ending.</summary>
-    public bool CanEnd => Finish && CleanChecks > 0 && (Drop ? OnlyFailuresAreLeft : PendingVersions == 0)
-        && Verification is null or { Final: true, Stage: VerifyStage.VerifyDone } && !HasOpenMismatches;
+    public bool CanEnd => Finish && IsSourceChecked && (Drop ? OnlyFailuresAreLeft : PendingVersions == 0)
+        && (Accept || (Reclaim?.Kept ?? 0) == 0) && !HasOpenMismatches;
+
+    /// <summary>
+    /// True if the source has been compared since the last request to finish. Once keys are deleted there, the pass that finds
+    /// nothing more to delete takes the place of the last scan and the verification.
+    /// </summary>
+    public bool IsSourceChecked => Reclaim?.HasKept
+        ?? (CleanChecks > 0 && Verification is null or { Final: true, Stage: VerifyStage.VerifyDone });
+
+    /// <summary>True once every key has been compared with the source after the cutover, and then been verified.</summary>
+    public bool HasAllVersions => this is { Move.Phase: MigrationPhase.CutOver, Reconciled: true }
+        and { Verification: { Final: true } or { Stage: VerifyStage.VerifyDone } };
+
+    /// <summary>A clause that says why no keys may be deleted at the source yet, and what to do; null if they may.</summary>
+    /// <remarks>The state machine refuses with these texts, so they never change.</remarks>
+    public string? WhyNotReclaimable => this switch
+    {
+        { Move.Phase: MigrationPhase.Copying }
+            => "clients still write to the source. Stop them, and run 's3d admin migrate cutover'",
+        { Move.Phase: > MigrationPhase.CutOver } => "its migration has ended. Delete its data at the source yourself",
+        { CurrentOnly: true } => "its older versions were not migrated. Finish the migration instead",
+        { HasAllVersions: false }
+            => "its keys are still being listed and verified. 's3d admin migrate status' shows when that is complete",
+        { HasOpenMismatches: true } => "the verification has found mismatches. 's3d admin migrate report' lists them",
+        _ => null,
+    };
 }

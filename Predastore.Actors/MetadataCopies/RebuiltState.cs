@@ -39,6 +39,9 @@ public sealed class RebuiltState : ISnapshotSource
     /// <summary>True if damage ended the log of the copy early, and no journal has continued it.</summary>
     public bool IsCutShort { get; private set; }
 
+    /// <summary>Why the next entry of a journal cannot be applied; null if none has failed.</summary>
+    public string? Failure { get; private set; }
+
     /// <inheritdoc/>
     public LogPosition Position => new(End.Index, End.Term);
 
@@ -74,6 +77,11 @@ public sealed class RebuiltState : ISnapshotSource
             state.IsCutShort = copy.Damage is not null || state.End.Index < copy.End.Index;
             return state;
         }
+        catch (Exception error) when (error is not InvalidDataException && ApplyFailures.IsOfEntry(error))
+        {
+            state.Dispose();
+            throw new InvalidDataException($"the entries after {state.End.Index} cannot be applied: {error.Message}", error);
+        }
         catch
         {
             state.Dispose();
@@ -87,7 +95,17 @@ public sealed class RebuiltState : ISnapshotSource
         if (!journal.Reaches(this))
             return 0;
         ulong end = End.Index;
-        Apply(journal.Entries.After(Position));
+        try
+        {
+            // One at a time, so that an entry that fails costs none of those before it.
+            foreach (Entry entry in journal.Entries.After(Position))
+                Apply([entry]);
+        }
+        catch (Exception error) when (ApplyFailures.IsOfEntry(error))
+        {
+            Failure = error.Message;
+        }
+
         IsCutShort &= journal.IsDamaged || End.Index == end;
         return End.Index - end;
     }
@@ -122,7 +140,7 @@ public sealed class RebuiltState : ISnapshotSource
         {
             _machine.Apply(Array.ConvertAll(batch, entry => new CommittedEntry(
                 new LogPosition(entry.Index, entry.Term), entry.Kind == EntryKind.EntryCommand, entry.Data.Memory)));
-            End = End.After(batch);
+            (End, Failure) = (End.After(batch), null);
             _advanced?.Invoke();
         }
     }

@@ -15,7 +15,10 @@ internal sealed record BucketSource(BucketRow Bucket, MigrationRow Migration, IM
     public MigrationNeed? NextUnreconciled { get; init; }
 
     /// <summary>True if a verification follows, which finds the keys that an unsorted listing skips.</summary>
-    public bool WillBeVerified { get; init; }
+    public bool WillBeVerified => FeatureLevel >= Feature.VerifiedMoves;
+
+    /// <summary>The feature level in force.</summary>
+    public uint FeatureLevel { get; init; }
 
     /// <summary>The SSE-C key that a client supplied for the one version being fetched.</summary>
     public ClientKey? Key { get; init; }

@@ -4,11 +4,26 @@ using Predastore.Actors.Remotes;
 namespace Predastore.Actors.Migration;
 
 /// <summary>
-/// The S3 store that buckets are migrated from. It is never written to. Each call and each read of a body has its own timeout.
+/// The store that buckets are migrated from. These members only read. Each call and each read of a body has its own timeout.
 /// Members and bodies throw <see cref="RemoteStoreException"/>. Thread-safe.
 /// </summary>
 public interface IMigrationSource
 {
+    /// <summary>
+    /// True for the drives of a stopped program. They are as fast as a copy, and usually share their space with this cluster. So
+    /// reads trigger no copies, and without a consent to delete there, nothing is copied unless all of it fits.
+    /// </summary>
+    bool IsOnDrives => false;
+
+    /// <summary>All versions of one key, newest first, if the source can find them without a listing; else null.</summary>
+    Task<IReadOnlyList<ListedVersion>?> ReadKeyAsync(string bucket, string key, CancellationToken cancel)
+        => Task.FromResult<IReadOnlyList<ListedVersion>?>(null);
+
+    /// <summary>
+    /// Tells the keys that have lost more redundancy than others, and are copied first. Null if there are none.
+    /// </summary>
+    Task<Func<string, bool>?> FindWeakestKeysAsync(CancellationToken cancel) => Task.FromResult<Func<string, bool>?>(null);
+
     /// <summary>
     /// One page of versions and delete markers. Without ListObjectVersions, objects are listed as null versions.
     /// </summary>

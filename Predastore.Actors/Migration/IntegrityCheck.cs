@@ -10,6 +10,8 @@ namespace Predastore.Actors.Migration;
 /// <param name="SizeOnly">True if nothing but the size could be compared.</param>
 internal sealed record IntegrityCheck(string Digest, string? Mismatch, bool SizeOnly)
 {
+    public const string OfEtag = "ETag";
+
     private const int Md5Digits = 32;
 
     /// <summary>Compares the data that was read.</summary>
@@ -40,7 +42,7 @@ internal sealed record IntegrityCheck(string Digest, string? Mismatch, bool Size
         if (actual is not null && actual.Value != expected!.Value)
             differs = "checksum";
         else if (actual is null && hasMd5 && !Preconditioning.SameEtag(digest, listed.Etag))
-            differs = "ETag";
+            differs = OfEtag;
         return new IntegrityCheck(digest, differs, SizeOnly: actual is null && !hasMd5 && listed.Size > 0);
     }
 }

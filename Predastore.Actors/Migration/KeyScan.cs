@@ -33,8 +33,10 @@ internal sealed class KeyScan(MigrationMetadata metadata)
         // The rows are read first. So a row that the listing lacks is really gone, and was not added by a later listing.
         WholeKeys<VersionRow> local = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
             .ConfigureAwait(false);
-        WholeKeys<ListedVersion> remote = await SourceListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel)
-            .ConfigureAwait(false);
+        WholeKeys<ListedVersion> remote = page.IsForOneKey
+            && await source.Client.ReadKeyAsync(source.Bucket.Name, page.Prefix, cancel).ConfigureAwait(false) is { } one
+            ? new([.. one], page.Prefix)
+            : await SourceListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel).ConfigureAwait(false);
 
         // Only the range that both pages cover can be compared. Null stands for the end of the prefix.
         string? lastKey = local.Last is null || (remote.Last is not null && KeyRange.Compare(remote.Last, local.Last) < 0)
@@ -90,7 +92,10 @@ internal sealed class KeyScan(MigrationMetadata metadata)
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Imports the missing versions of one key, and removes none. Returns false if this must be repeated.</summary>
+    /// <summary>
+    /// Imports the missing versions of one key, and removes only those that were in doubt. Returns false if this must be
+    /// repeated.
+    /// </summary>
     /// <param name="source">The bucket. After the cutover, all its keys must be reconciled.</param>
     /// <param name="seen">The key, as a verification listing showed it.</param>
     /// <param name="cancel">Cancels the import.</param>
@@ -110,6 +115,8 @@ internal sealed class KeyScan(MigrationMetadata metadata)
         MergeListing merge = NewMerge(source, source.IsCutOver ? MergeMode.MergeVerify : MergeMode.MergeFollow);
         VersionOrder.Compare(listed, imported, merge);
         merge.Gone.Clear();
+        merge.Gone.AddRange(imported.Where(row => row.Remote is { IsDoubtful: true }).Select(ListedVersion.Of)
+            .Where(row => !listed.Exists(version => version.Id == row.Id)));
         return await ProposeAsync(merge, cancel).ConfigureAwait(false);
     }
 
@@ -147,6 +154,16 @@ internal sealed class KeyScan(MigrationMetadata metadata)
         {
             // The source has not confirmed that it is gone. The verification reports the key.
             return true;
+        }
+    }
+
+    private static void RemoveNewFields(MergeListing merge)
+    {
+        foreach (ListedVersion found in merge.Found)
+        {
+            found.StoredSize = found.IsDoubtful
+                ? throw new RemoteStoreException(RemoteStoreFault.Unusable, $"The key {found.Key} cannot be read. {found.Doubt}")
+                : 0UL;
         }
     }
 
@@ -189,6 +206,8 @@ internal sealed class KeyScan(MigrationMetadata metadata)
     {
         if (merge is { Found.Count: 0, Gone.Count: 0, Settles: null, Step: null, Probed: "" })
             return true;
+        if (metadata.Store.FeatureLevel < Feature.Reclaim)
+            RemoveNewFields(merge);
         MergeListing command = NewCommand();
         int bytes = 0;
         foreach ((int index, ListedVersion version) in merge.Found.Concat(merge.Gone).Index())
@@ -218,6 +237,9 @@ internal sealed class KeyScan(MigrationMetadata metadata)
 /// <param name="Limit">The number of versions per request.</param>
 internal sealed record ScanPage(string Prefix, string After, int Limit)
 {
+    /// <summary>True if only the key that equals the prefix is needed.</summary>
+    public bool IsForOneKey { get; init; }
+
     /// <summary>True for the background scan, whose cursor is persisted.</summary>
     public bool AdvancesCursor { get; init; }
 

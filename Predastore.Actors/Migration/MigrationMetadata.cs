@@ -64,7 +64,7 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
             return new BucketSource(bucket, row, row.CurrentOnly ? cached.Client.CurrentOnly() : cached.Client)
             {
                 NextUnreconciled = found.Moves.Needs.FirstOrDefault(),
-                WillBeVerified = store.FeatureLevel >= Feature.VerifiedMoves,
+                FeatureLevel = store.FeatureLevel,
             };
         }
     }

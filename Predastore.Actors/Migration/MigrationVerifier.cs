@@ -24,6 +24,7 @@ internal sealed class MigrationVerifier(MigrationMetadata metadata, KeyScan scan
     public static bool IsReady(MigrationRow migration) => migration.Verification switch
     {
         null or { Stage: VerifyStage.VerifyDone } => false,
+        _ when migration.Reclaim is not null => false,
         { Final: true } => migration is { CleanChecks: > 0, OnlyFailuresAreLeft: true } or { Verification.Step: > 0 },
         _ => migration.Move.Phase == MigrationPhase.Copying ? migration.Scans > 0 : migration.Reconciled,
     };

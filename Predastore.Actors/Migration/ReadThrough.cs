@@ -9,7 +9,8 @@ namespace Predastore.Actors.Migration;
 /// Fetches from the source what a client request needs right now, with bounded time and concurrency. If that fails, the client
 /// gets 503 and never 404. Thread-safe.
 /// </summary>
-internal sealed class ReadThrough(MigrationMetadata metadata, KeyScan scan, VersionFetcher fetcher, TimeProvider time)
+internal sealed class ReadThrough(
+    MigrationMetadata metadata, KeyScan scan, VersionFetcher fetcher, IMigrationCluster? cluster, TimeProvider time)
 {
     public const string NotCopiedYet = "This bucket is being migrated, and the request needs data that has not been copied yet. "
         + "Try again.";
@@ -97,8 +98,9 @@ internal sealed class ReadThrough(MigrationMetadata metadata, KeyScan scan, Vers
         ListedVersion listed = ListedVersion.Of(found.Version);
         Stream body = await source.Client.ReadAsync(source.VersionOf(listed), offset, length, cancel).ConfigureAwait(false);
 
-        // What is read once is often read again, so fetch it now. Under a bandwidth limit it waits for the background job.
-        if (source.Migration.BytesPerSecond == 0)
+        // What is read once is often read again, so fetch it now.
+        // With limited bandwidth or space it waits for the background job.
+        if (source.Migration.BytesPerSecond == 0 && !source.Client.IsOnDrives && cluster is not { IsNearlyFull: true })
             _ = StartFetch(source, listed);
         return new CheckedBody(body, length, ChecksumAlgorithm.ChecksumNone, hashes: false);
     }
@@ -112,7 +114,29 @@ internal sealed class ReadThrough(MigrationMetadata metadata, KeyScan scan, Vers
         if (await metadata.FindAsync(found.Bucket.Name, cancel).ConfigureAwait(false) is not { } source)
             return;
         Task fetch = StartFetch(source, ListedVersion.Of(found.Version)) ?? Task.Delay(FetchRetryDelay, time, cancel);
-        await fetch.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            await fetch.WaitAsync(cancel).ConfigureAwait(false);
+        }
+        catch (RemoteStoreException)
+        {
+            if (await IsRemoteAsync(found, cancel).ConfigureAwait(false))
+                throw;
+        }
+    }
+
+    /// <summary>False if a version no longer needs the source. Its files there may then have been deleted.</summary>
+    public async Task<bool> IsRemoteAsync(QueryResult found, CancellationToken cancel)
+    {
+        var get = new GetVersion
+        {
+            Bucket = found.Bucket.Name,
+            Key = found.Version.Key,
+            VersionId = VersionId.Format(found.Version),
+            WithData = true,
+        };
+        return await metadata.QueryLocalAsync(new Query { GetVersion = get }, cancel).ConfigureAwait(false)
+            is { Version.Remote: not null };
     }
 
     /// <summary>
@@ -189,7 +213,10 @@ internal sealed class ReadThrough(MigrationMetadata metadata, KeyScan scan, Vers
         }
         else
         {
-            var page = new ScanPage(need.Prefix, need.After, pageRows > 0 ? pageRows : KeyScan.KeyPageRows);
+            var page = new ScanPage(need.Prefix, need.After, pageRows > 0 ? pageRows : KeyScan.KeyPageRows)
+            {
+                IsForOneKey = pageRows == 0 && need is { Prefix.Length: > 0, After: "" },
+            };
             if (await scan.StepAsync(source, page, cancel).ConfigureAwait(false) is { } range && !source.IsCutOver)
                 compared?.Ranges.Add(range);
         }

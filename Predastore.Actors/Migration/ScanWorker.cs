@@ -15,7 +15,10 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
     private const int StepsMax = 20;
     private const long PauseMinMs = 5000;
 
+    private static readonly TimeSpan EndPoll = TimeSpan.FromMilliseconds(250);
+
     private readonly MigrationVerifier _verifier = new(metadata, scan);
+    private readonly DoubtCheck _doubts = new(metadata, scan, time);
 
     /// <summary>Runs a bounded number of steps for each migration.</summary>
     public async Task RunAsync(JobRound round)
@@ -24,6 +27,10 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
         await foreach (MigrationRow migration in metadata.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
             count++;
+
+            // The deletion at the source is about to end the migration, and this job then cleans up.
+            if (migration is { PendingVersions: 0, Reclaim: { Consent: not null, HasKept: false } })
+                round.Pause ??= EndPoll;
             if (migration is { Verification: null, Move.Phase: <= MigrationPhase.CutOver }
                 && metadata.Store.FeatureLevel >= Feature.VerifiedMoves)
                 await _verifier.RequireAsync(migration, round.Cancel).ConfigureAwait(false);
@@ -33,9 +40,8 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
                 await metadata.ChangeAsync(sweep, round.Cancel).ConfigureAwait(false);
                 round.Pause = TimeSpan.Zero;
             }
-            else if (HasWork(migration) && !await metadata.RunAndRecordErrorAsync(
-                migration, MigrationRow.ListingFailed, () => RunStepsAsync(migration.Bucket, round), round.Cancel)
-                .ConfigureAwait(false))
+            else if ((HasWork(migration) || _doubts.IsDue(migration)) && !await metadata.RunAndRecordErrorAsync(
+                migration, MigrationRow.ListingFailed, () => RunStepsAsync(migration, round), round.Cancel).ConfigureAwait(false))
             {
                 round.Fault = $"cannot list the bucket {migration.Bucket} in the source; 's3d admin migrate status' shows why";
             }
@@ -49,6 +55,10 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
     {
         if (MigrationVerifier.IsReady(migration))
             return true;
+
+        // Once keys are deleted at the source, the deletion itself finds late writes.
+        if (migration.Reclaim is not null)
+            return false;
 
         // A pause of one millisecond per version keeps the repeated scans to a fraction of the source's time.
         long idleMs = time.GetUtcNow().ToUnixTimeMilliseconds() - migration.ScannedMs;
@@ -64,8 +74,11 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
             && (isMidScan || migration.CleanChecks == 0 || migration.CanEnd || isPauseOver);
     }
 
-    private async Task RunStepsAsync(string bucket, JobRound round)
+    private async Task RunStepsAsync(MigrationRow migration, JobRound round)
     {
+        string bucket = migration.Bucket;
+        if (_doubts.IsDue(migration))
+            await _doubts.RunAsync(migration, round.Cancel).ConfigureAwait(false);
         for (int steps = 0; steps < StepsMax; steps++)
         {
             BucketSource? source = await metadata.FindAsync(bucket, round.Cancel).ConfigureAwait(false);

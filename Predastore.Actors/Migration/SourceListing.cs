@@ -7,12 +7,12 @@ namespace Predastore.Actors.Migration;
 /// <summary>The versions of a range of keys. No key is cut off in the middle of its history.</summary>
 /// <param name="Versions">Sorted by key, and within a key newest first.</param>
 /// <param name="Last">The last key of the range; null if the range reaches the end of the prefix.</param>
-internal sealed record WholeKeys<T>(List<T> Versions, string? Last);
+public sealed record WholeKeys<T>(List<T> Versions, string? Last);
 
 /// <summary>
 /// Reads complete key histories from the source's listing, and rejects a listing that a migration cannot rely on.
 /// </summary>
-internal static class SourceListing
+public static class SourceListing
 {
     /// <summary>All versions of a key are held in memory, because their timestamps are assigned oldest first.</summary>
     public const int KeyVersionsMax = 1_000_000;
@@ -22,8 +22,17 @@ internal static class SourceListing
     private const int TriesMax = 3;
     private const int TextBytesMax = 1024;
 
-    public static async Task<WholeKeys<ListedVersion>> ReadAsync(
+    /// <summary>The first keys that follow a marker. Keys that the source returns out of order are sorted.</summary>
+    public static Task<WholeKeys<ListedVersion>> ReadAsync(
+        IMigrationSource client, string bucket, string after, int limit, CancellationToken cancel)
+        => ReadAsync(new Listing(client, bucket, AllowsUnsorted: true), "", after, limit, cancel);
+
+    internal static Task<WholeKeys<ListedVersion>> ReadAsync(
         BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
+        => ReadAsync(new Listing(source.Client, source.Bucket.Name, source.WillBeVerified), prefix, after, limit, cancel);
+
+    private static async Task<WholeKeys<ListedVersion>> ReadAsync(
+        Listing source, string prefix, string after, int limit, CancellationToken cancel)
     {
         for (int tries = 0; tries < TriesMax; tries++)
         {
@@ -38,8 +47,10 @@ internal static class SourceListing
     /// <summary>
     /// The versions of one key, newest first, from a listing with the key as its prefix. Empty if it shows none.
     /// </summary>
-    public static async Task<List<ListedVersion>> ReadKeyAsync(BucketSource source, string key, CancellationToken cancel)
+    internal static async Task<List<ListedVersion>> ReadKeyAsync(BucketSource source, string key, CancellationToken cancel)
     {
+        if (await source.Client.ReadKeyAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false) is { } found)
+            return [.. found];
         List<ListedVersion> versions = [];
         HashSet<string> ids = [];
         object? next = null;
@@ -67,7 +78,7 @@ internal static class SourceListing
     }
 
     /// <summary>Drops the last key, which may have more versions on the next page. Returns null if it is the only key.</summary>
-    public static WholeKeys<T>? WithoutLastKey<T>(List<T> versions, Func<T, string> keyOf)
+    internal static WholeKeys<T>? WithoutLastKey<T>(List<T> versions, Func<T, string> keyOf)
     {
         if (versions.Count == 0 || keyOf(versions[0]) == keyOf(versions[^1]))
             return null;
@@ -77,14 +88,14 @@ internal static class SourceListing
 
     // Returns null if a version appeared twice. MinIO restarts a key if the version of the marker was deleted.
     private static async Task<WholeKeys<ListedVersion>?> TryReadAsync(
-        BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
+        Listing source, string prefix, string after, int limit, CancellationToken cancel)
     {
         List<ListedVersion> versions = [];
         HashSet<(string Key, string Id)> ids = [];
         object? next = null;
         for (int pages = 0; pages < PagesMax && versions.Count <= KeyVersionsMax; pages++)
         {
-            RemotePage page = await source.Client.ListAsync(source.Bucket.Name, prefix, after, next, limit, cancel)
+            RemotePage page = await source.Client.ListAsync(source.Bucket, prefix, after, next, limit, cancel)
                 .ConfigureAwait(false);
             bool isSorted = true;
             foreach (ListedVersion one in page.Versions.Where(one => KeyRange.Compare(one.Key, after) > 0))
@@ -96,7 +107,7 @@ internal static class SourceListing
                 versions.Add(one);
             }
 
-            if ((!isSorted || page.WasUnsorted) && !source.WillBeVerified)
+            if ((!isSorted || page.WasUnsorted) && !source.AllowsUnsorted)
             {
                 throw InvalidListing(
                     $"has unsorted keys after '{after}'. To migrate from such a source, finish the upgrade of this cluster: run "
@@ -129,4 +140,6 @@ internal static class SourceListing
 
     private static RemoteStoreException InvalidListing(string problem)
         => new(RemoteStoreFault.Unusable, $"The listing of the source {problem}.");
+
+    private sealed record Listing(IMigrationSource Client, string Bucket, bool AllowsUnsorted);
 }

@@ -14,6 +14,9 @@ namespace Predastore.Actors.Migration;
 /// </summary>
 internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider time)
 {
+    // The highest value of the setting copies_up_to_kib.
+    private const long CopiesBytesMax = 1 << 20;
+
     private static readonly TimeSpan RetryMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryMax = TimeSpan.FromHours(1);
 
@@ -46,10 +49,10 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     public async Task FetchDataAsync(
         BucketSource source, ListedVersion listed, Func<long, Task> throttle, CancellationToken cancel)
     {
-        // If two reads mismatch in the same way, that is the data that the source has and that its clients got, so it is kept.
-        IntegrityCheck? mismatch = null;
+        IntegrityCheck? mismatch = null, before = null;
         for (int reads = 0; reads < 2; reads++)
         {
+            before = mismatch;
             mismatch = await TryFetchAsync(new Attempt(source, listed, throttle, mismatch?.Digest, cancel)).ConfigureAwait(false);
             if (mismatch is null)
                 return;
@@ -60,8 +63,9 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
 
         throw new RemoteStoreException(
             RemoteStoreFault.Unreadable,
-            $"The data does not match its {mismatch!.Mismatch}, and differs from read to read. "
-            + "Check the source and the network.");
+            $"The data does not match its {mismatch!.Mismatch}" + (mismatch.Digest == before!.Digest
+                ? ", so it stays in the source. If it is right, copy it with an S3 client."
+                : ", and differs from read to read. Check the source and the network."));
     }
 
     /// <summary>Records why a version cannot be read, and when it is retried.</summary>
@@ -126,9 +130,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         ClientKey? key = attempt.Source.Key;
         await using ChunkedBody? chunks = key is null ? null : new ChunkedBody(body, key.Inner, key.Seal.Salt.Span);
         long size = key is null ? (long)attempt.Listed.Size : ChunkLayout.SealedLength((long)attempt.Listed.Size);
-        await using IStagedObject staged = await metadata.Store
-            .StageAsync(attempt.Source.Bucket, remote.Headers, chunks ?? (Stream)body, size, attempt.Cancel)
-            .ConfigureAwait(false);
+        await using IStagedObject staged = await StageAsync(attempt, remote, chunks ?? (Stream)body, size).ConfigureAwait(false);
         IntegrityCheck check = IntegrityCheck.Of(attempt.Listed, remote, [body.Finish()], inParts: false);
         if (FinalPutOf(attempt, remote, check) is not { } put)
             return check;
@@ -183,8 +185,7 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
             : await attempt.Source.Client.ReadAsync(attempt.Source.VersionOf(attempt.Listed), offset, size, attempt.Cancel)
                 .ConfigureAwait(false);
         using var body = new CheckedBody(bytes, size, remote.Headers.Checksum?.Algorithm ?? default);
-        await using IStagedObject staged = await metadata.Store
-            .StageAsync(attempt.Source.Bucket, remote.Headers, body, size, attempt.Cancel).ConfigureAwait(false);
+        await using IStagedObject staged = await StageAsync(attempt, remote, body, size).ConfigureAwait(false);
         var put = new PutPart
         {
             Bucket = attempt.Source.Bucket.Name,
@@ -196,16 +197,37 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
         return MigrationMetadata.Applied(await metadata.Store.PutPartAsync(staged, put, attempt.Cancel).ConfigureAwait(false));
     }
 
+    // A body of unknown size is erasure-coded, however small it is.
+    private Task<IStagedObject> StageAsync(Attempt attempt, RemoteObject remote, Stream body, long size)
+    {
+        bool avoidsCopies = attempt.Source.Migration.Reclaim?.Consent is { SavesSpace: true } && size <= CopiesBytesMax;
+        return metadata.Store.StageAsync(attempt.Source.Bucket, remote.Headers, body, avoidsCopies ? -1 : size, attempt.Cancel);
+    }
+
     // The command that completes the fetch; null if the data mismatches and must not be stored.
     private static PutVersion? FinalPutOf(Attempt attempt, RemoteObject remote, IntegrityCheck check)
     {
-        if (check.Mismatch is not null && check.Digest != attempt.PreviousDigest)
+        // If two reads mismatch in the same way, that is the data that the source has and that its clients got, so it is kept.
+        // That does not hold if this cluster decodes it, or if the source's copy is about to be deleted. But MinIO's option
+        // --no-compat gives an object a random ETag that looks like that of one part.
+        bool mayBeRandom = check.Mismatch == IntegrityCheck.OfEtag && attempt.Listed.PartsByEtag() == 1;
+        bool isStrict = !mayBeRandom && (remote.IsDecodedHere || attempt.Source.Migration.Reclaim is not null);
+        if (check.Mismatch is not null && (isStrict || check.Digest != attempt.PreviousDigest))
             return null;
         PutVersion put = PutOf(attempt.Source, attempt.Listed, remote);
+        put.Fill.Proof = check switch
+        {
+            _ when attempt.Source.FeatureLevel < Feature.Reclaim => CopyProof.Unknown,
+            { Mismatch: not null } => mayBeRandom ? CopyProof.Size : CopyProof.Mismatch,
+
+            // The source has decrypted an SSE-C version, and sends it only over TLS.
+            { SizeOnly: true } when !remote.IsAuthenticated && attempt.Source.Key is null => CopyProof.Size,
+            _ => CopyProof.Content,
+        };
         string differs = check.Mismatch is null
             ? ""
             : $"Its data does not match its {check.Mismatch}, but two reads returned the same data.";
-        (put.Fill.HasBytes, put.Fill.SizeOnly) = (true, check.SizeOnly);
+        (put.Fill.HasBytes, put.Fill.SizeOnly) = (true, check.SizeOnly && !remote.IsAuthenticated);
         put.Fill.Note = $"{differs} {remote.Loss}".Trim();
         return put;
     }

@@ -18,8 +18,14 @@ internal static class VersionOrder
         bool onlyAdds = merge.OnlyAdds;
         Dictionary<string, ListedVersion> local = rows.Select(ListedVersion.Of).ToDictionary(row => row.Id);
         HashSet<ulong> used = [.. rows.Select(row => row.Position.Index)];
-        ulong ExistingStamp(ListedVersion version)
-            => local.TryGetValue(version.Id, out ListedVersion? row) && row.IsSame(version) ? row.Stamp : 0;
+        HashSet<ulong> doubtful = [.. rows.Where(row => row.Remote is { IsDoubtful: true }).Select(row => row.Position.Index)];
+
+        // A doubt that arises later, because drives of the source are offline, changes nothing about a reconciled key.
+        if (onlyAdds)
+            listed = [.. listed.Where(version => !version.IsDoubtful)];
+        ulong ExistingStamp(ListedVersion version) => local.TryGetValue(version.Id, out ListedVersion? row)
+            && (row.IsSame(version) || (Resolves(version, row.Stamp) && row.ModifiedMs == version.ModifiedMs)) ? row.Stamp : 0;
+        bool Resolves(ListedVersion version, ulong stamp) => !version.IsDoubtful && doubtful.Contains(stamp);
 
         // For each version: the nearest newer version that has a row, and the distance to it.
         var newer = new (ulong Stamp, int Steps)[listed.Count];
@@ -43,6 +49,11 @@ internal static class VersionOrder
                     stamp++;
                 merge.Found.Add(
                     new ListedVersion(listed[i]) { Stamp = stamp, Replaces = local.GetValueOrDefault(listed[i].Id)?.Stamp ?? 0 });
+            }
+            else if (Resolves(listed[i], stamp))
+            {
+                // It keeps its timestamp. A new one could pass a neighbour that is still in doubt.
+                merge.Found.Add(new ListedVersion(listed[i]) { Stamp = stamp, Replaces = stamp });
             }
 
             olderStamp = Math.Max(olderStamp, stamp);

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
@@ -45,6 +46,8 @@ public sealed class ClusterNode : IAsyncDisposable
         Space = new NodeSpace(local.Disk, Disks, replica, peers, network.Service);
         Diagnostics = new NodeDiagnostics(peers);
         Transfers = new NodeTransfers(peers, network.Service, local.Logger, local.Stopping);
+        Migrations = new MigrationCluster(this, layer, disks.Copies, storesCopies: layer.CopiesBytesMax > 0);
+        MinioDrives = new NodeDrives(peers, network.Service);
         Wakeups = new DriveWakeups(
             () => Disks.Directories, replica?.Raft.Settings.DataPath, folder => MountTable.Read().FileSystemOf(folder));
         _rewind = new NodeRewind(layer, peers, network.Service, local.Logger, local.Stopping);
@@ -89,6 +92,15 @@ public sealed class ClusterNode : IAsyncDisposable
 
     /// <inheritdoc cref="ITransferNodes"/>
     public ITransferNodes Transfers { get; }
+
+    /// <inheritdoc cref="IMigrationCluster"/>
+    public IMigrationCluster Migrations { get; }
+
+    /// <summary>The erasure coding of new objects; null until the node has seen the cluster.</summary>
+    public (int Data, int Parity)? Scheme => _local.Cluster.Current?.Geometry is { } code ? (code.K, code.M) : null;
+
+    /// <inheritdoc cref="NodeDrives"/>
+    public NodeDrives MinioDrives { get; }
 
     /// <inheritdoc cref="DriveWakeups"/>
     public DriveWakeups Wakeups { get; }

@@ -40,7 +40,7 @@ internal sealed class MetadataCopyJobs : IMetadataCopies, IDisposable
         _distribution = new MetadataCopyDistribution(peers.Self, node => addresses.DbNodes.Contains(node), services.Time);
         _worker = new MetadataCopyWorker(services, _distribution, stopping);
         _progress = new MetadataCopyProgress(services.Time);
-        peers.Serve(QuestionKinds.CopyCount, () => _worker.Count.ToByteArray());
+        peers.Serve(QuestionKinds.CopyCount, () => new CopyCount(_worker.Count) { Ends = { Ends() } }.ToByteArray());
     }
 
     /// <inheritdoc cref="MetadataCopyWorker.NeededKeys"/>
@@ -71,6 +71,14 @@ internal sealed class MetadataCopyJobs : IMetadataCopies, IDisposable
     /// <inheritdoc cref="MetadataCopyProgress.Measure"/>
     public ulong? CopiedIndex() => _disks.Ids.Any() ? _progress.Measure(_worker.Disks) : null;
 
+    /// <summary>How many disks of all nodes have a sound metadata copy that reaches a log index.</summary>
+    public async Task<int> CountDisksAtAsync(ulong index, CancellationToken cancel)
+    {
+        CopyCount?[] others = await Task.WhenAll(_peers.Others.Select(
+            node => _peers.AskAsync(node, QuestionKinds.CopyCount, [], CopyCount.Parser, cancel))).ConfigureAwait(false);
+        return others.SelectMany(count => count?.Ends ?? []).Concat(Ends()).Count(end => end >= index);
+    }
+
     public void Applied(IReadOnlyList<Entry> entries) => _source.Add(entries);
 
     public IEnumerable<ISnapshotSource> Rebuild(LogPosition first, LogPosition last, Action? advanced = null)
@@ -99,6 +107,9 @@ internal sealed class MetadataCopyJobs : IMetadataCopies, IDisposable
     }, CancellationToken.None);
 
     public void Dispose() => _lock.Dispose();
+
+    private IEnumerable<ulong> Ends() => _peers.FeatureLevel() < Feature.Reclaim ? [] : _worker.Disks.Where(disk => disk.IsUsable)
+        .Select(disk => disk.Copies.Where(copy => copy.IsHealthy).Select(copy => copy.Stored.End.Index).DefaultIfEmpty().Max());
 
     private async Task RunRoundAsync(JobRound round)
     {

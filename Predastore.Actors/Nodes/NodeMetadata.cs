@@ -81,7 +81,7 @@ internal sealed class NodeMetadata(IMetadata? local, Func<bool> localAnswers, IM
                 {
                     throw new StoreException(error.Failure, error.Message, error)
                     {
-                        Advice = "The metadata disk of the server cannot be used. 's3d status' shows the cause.",
+                        Advice = "The metadata of the server cannot be used. 's3d status' shows the cause.",
                     };
                 }
             }

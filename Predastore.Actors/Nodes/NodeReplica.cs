@@ -81,7 +81,7 @@ internal sealed class NodeReplica : IDisposable
                 ? null
                 : UsedDisk.Among(disk, settings.StorageFolders.Values),
             AcceptLoss = settings.NewReplica,
-            HasRoom = () => _space.HasRoom || _copies?.CanLeaveFullDisk == true,
+            HasRoom = () => _space.HasRoom || CanLeaveFullDisk,
             Metrics = _raftMetrics,
             Shell = shell => shell with
             {
@@ -195,7 +195,7 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>True while it is getting its state back and makes progress, and no other node has a replica.</summary>
     public bool IsRebuilding => Raft.Group.Rebuild.IsAdvancing && IsOnlyReplica && _watch.Health.Trouble is null
-        && Status.Phase is RaftPhase.Recovering or RaftPhase.Running;
+        && Raft.Group.ApplyFailure is null && Status.Phase is RaftPhase.Recovering or RaftPhase.Running;
 
     /// <summary>What is wrong with it; empty if nothing is.</summary>
     public string Reason => _watch.Health.Trouble is { } fault && Status.Phase is RaftPhase.Running or RaftPhase.Recovering
@@ -205,6 +205,8 @@ internal sealed class NodeReplica : IDisposable
 
     /// <summary>True if this replica helped to make the cluster in this run of the program.</summary>
     public bool MadeClusterNow => Raft.Identity is { Boots: 1 } identity && identity.Initial.IsVoter(identity.Id);
+
+    private bool CanLeaveFullDisk => _copies?.CanLeaveFullDisk == true;
 
     private bool IsOnlyReplica => (Status.IsSoleVoter && !WasRolledBack) || Raft.Settings.DbNodes.Count == 1;
 
@@ -237,6 +239,7 @@ internal sealed class NodeReplica : IDisposable
     {
         RaftStatus replica = Status;
         DiskSpace space = _space.Measure();
+        bool isFull = !_space.HasRoom;
         var report = new ReplicaReport
         {
             Role = replica.Phase == RaftPhase.Running && IsOutOfService ? ReplicaRoles.Recovering : RoleOf(replica),
@@ -246,12 +249,13 @@ internal sealed class NodeReplica : IDisposable
             Applied = replica.Applied,
             Incarnation = replica.Id.Incarnation,
             Reason = Reason,
+            ApplyFailure = Raft.Group.ApplyFailure ?? "",
             LastIndex = replica.LastIndex,
             Members = replica.Members.ToWire(),
             Readable = replica.Readable && !IsOutOfService,
             Unverified = !Raft.IsVerified,
-            Full = !_space.HasRoom,
-            OthersFull = Leads && Raft.Group.AreOthersFull,
+            Full = isFull,
+            RefusesGrowth = Leads && (isFull && !CanLeaveFullDisk ? !Raft.Group.HaveOthersRoom : Raft.Group.AreOthersFull),
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
             BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),

@@ -93,6 +93,8 @@ internal sealed class ObjectLayer : IDisposable
 
     public IMetadata Metadata => _below.Metadata;
 
+    public int CopiesBytesMax => _below.CopiesBytesMax;
+
     public MedianClock Clock { get; }
 
     public RoomWait Room { get; }

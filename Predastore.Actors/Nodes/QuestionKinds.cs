@@ -25,6 +25,7 @@ internal static class QuestionKinds
     public const uint CopySnapshot = 61;
     public const uint CopyCount = 62;
     public const uint Transfer = 70;
+    public const uint MinioDrives = 71;
     public const uint Member = 80;
     public const uint ProblemLog = 90;
 }

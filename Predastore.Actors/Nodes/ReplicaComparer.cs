@@ -25,6 +25,9 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
     // Also the time that a node runs before it begins a routine comparison, so that none adds to the load of a start.
     private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(10);
 
+    // Hashing all keys can take days. A replica that cannot finish says so, and one that is replaced begins a new comparison.
+    private static readonly TimeSpan AllKeysWaitMax = TimeSpan.FromDays(30);
+
     private readonly long _startedAt = parts.Time.GetTimestamp();
     private string? _logged;
 
@@ -114,6 +117,8 @@ internal sealed partial class ReplicaComparer(IRaftGroup group, MetadataMachine 
             periodMs = Math.Min(periodMs, parts.Settings.ScrubPeriod.TotalMilliseconds);
         else if (row.Replicas.All(one => one.HasHash) || (IsInPass(row) && StateRanges.IsHashedByMajority(row)))
             periodMs = retryMs;
+        else if (row is { Divergence.InOneRange: true, Range: null })
+            periodMs = AllKeysWaitMax.TotalMilliseconds;
 
         long beganMs = isComplete && pass is not null ? pass.PassBeganMs : row.BeganMs;
         return parts.Time.GetElapsedTime(_startedAt).TotalMilliseconds >= retryMs

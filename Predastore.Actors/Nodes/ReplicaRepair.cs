@@ -232,7 +232,10 @@ internal sealed partial class ReplicaRepair(
     {
         if (survey.IsOf(Raft.Identity?.ClusterId ?? Raft.Settings.UsedDisk?.ClusterId) && HasQuorum(survey))
             return true;
-        Explain(fault.Reason, replica.IsOutOfService ? WithoutQuorum() : "It is replaced once enough other replicas run");
+        if (Raft.Group.ApplyFailure is not null)
+            Explain(fault.Reason, "It is replaced once a quorum of other replicas has applied that entry");
+        else
+            Explain(fault.Reason, replica.IsOutOfService ? WithoutQuorum() : "It is replaced once enough other replicas run");
         return false;
     }
 

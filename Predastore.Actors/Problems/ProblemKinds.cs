@@ -19,10 +19,16 @@ public static class ProblemKinds
 
     // Hosts and the network
 
+    public static readonly ProblemKind CommandFails = Add(new(
+        "metadata-command-fails", Down, "The metadata replicas cannot apply a command",
+        "Keep all files, and report the error. Stop all hosts, run 's3d recover' on one of them, and start them again.",
+        Status, "recovery.md#a-command-that-cannot-be-applied"));
+
     public static readonly ProblemKind QuorumLost = Add(new(
         "quorum-lost", Down, "The metadata has lost its quorum",
         "Start s3d on the hosts that are named, or repair the network to them. Recover only if their metadata is lost for good.",
-        Status, "recovery.md#choose-the-procedure"));
+        Status, "recovery.md#choose-the-procedure")
+    { Causes = [CommandFails] });
 
     public static readonly ProblemKind Maintenance = Add(new(
         "maintenance", Warning, "A host is in maintenance mode",
@@ -89,12 +95,12 @@ public static class ProblemKinds
     public static readonly ProblemKind ReplicaFailed = Add(new(
         "replica-failed", Warning, "A metadata replica has stopped",
         "Check the drive that holds it, and the log of its host.", Status, "recovery.md#choose-the-procedure")
-    { Causes = [DiskFailed] });
+    { Causes = [CommandFails, DiskFailed] });
 
     public static readonly ProblemKind NoLeader = Add(new(
         "no-leader", Down, "The metadata group has no leader, or does not respond",
         "Look for offline replicas, slow metadata disks and packet loss.", Status, "recovery.md#choose-the-procedure")
-    { Causes = [QuorumLost] });
+    { Causes = [CommandFails, QuorumLost] });
 
     public static readonly ProblemKind MetadataFull = Add(new(
         "metadata-disk-full", Warning, "The disk of a metadata replica is full",
@@ -283,6 +289,16 @@ public static class ProblemKinds
         "migration-stalled", Warning, "A migration or an import cannot use its source",
         "Start the source, or repair its address and its key.", "s3d admin migrate status",
         "migration.md#keep-the-source-healthy"));
+
+    public static readonly ProblemKind MigrationTooLarge = Add(new(
+        "migration-too-large", Warning, "The rest of a migration does not fit on the disks",
+        "Add disks, or let the migration delete each key at its source.", "s3d admin migrate status",
+        "migration.md#if-the-data-does-not-fit"));
+
+    public static readonly ProblemKind MinioDrivesOffline = Add(new(
+        "minio-drives-offline", Warning, "Objects that are still in the format of MinIO have lost redundancy",
+        "Bring the drives back, or convert the objects. Nothing heals them in MinIO's format.", "s3d admin migrate status",
+        "takeover.md#drives-that-fail"));
 
     public static readonly ProblemKind EventsWait = Add(new(
         "events-wait", Notice, "Events have waited ten minutes for their target",

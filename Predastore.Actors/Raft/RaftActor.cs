@@ -93,7 +93,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
         _group.Publish(_group.Status with
         {
             Phase = _loop?.HaltReason is null ? RaftPhase.Recovering : RaftPhase.Halted,
-            Reason = _loop?.HaltReason ?? _failure,
+            Reason = _loop?.HaltReason ?? (_failure is "" ? _group.ApplyFailure ?? "" : _failure),
             Readable = false,
         });
         _group.AbandonRequests();
@@ -153,7 +153,7 @@ public sealed class RaftActor : UntypedPersistentActor, IReplicaHost
             return;
         }
 
-        _group.Report(settings.ApplyFailures.Fault);
+        _loop.PublishApplyFault();
         settings.ReplayFailures.NoteSuccess();
         _ticks = StartTicks(Context.System.Scheduler.Advanced);
         _turns.Serve(message => _ticks.Deliver(_loop, message));

@@ -35,6 +35,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>True if so many other voters have reported a full disk that a leader refuses new objects.</summary>
     internal bool AreOthersFull { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>True if so many other voters have reported room that a leader with a full disk accepts new objects.</summary>
+    internal bool HaveOthersRoom { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     /// <summary>True while the disk of the replica returns errors or hangs. Quick.</summary>
     internal Func<bool> HasDiskFault { get; set; } = static () => false;
 
@@ -46,6 +49,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
 
     /// <summary>What the replica has found wrong with itself, if a new replica would repair it.</summary>
     internal ReplicaFault? Fault { get; private set; }
+
+    /// <summary>Why the replica keeps failing at a committed entry; null if it does not.</summary>
+    internal string? ApplyFailure { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <inheritdoc cref="RebuildProgress"/>
     internal RebuildProgress Rebuild { get; } = new(time ?? TimeProvider.System);

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Akka.Event;
 using Predastore.Actors.Raft.Core;
 
@@ -13,14 +14,27 @@ internal sealed partial class ReplicaLoop
     private ulong _replayTo;
     private int _stallTicks;
 
+    // Set while the replica waits to apply an entry again. The failure then ends this loop.
+    private (TimeSpan At, ExceptionDispatchInfo Failure)? _retry;
+
     /// <summary>Why the replica has stopped for good; null while it runs.</summary>
     public string? HaltReason { get; private set; }
+
+    private bool IsSilent => HaltReason is not null || _retry is not null;
 
     private bool IsSoleLeader => _node.Role == RaftRole.Leader && _node.Log.Membership.Voters.Length == 1;
 
     // Other replicas can serve the reads meanwhile. A leader waits longer, because its followers apply the same batch.
     private bool IsApplierBlocked => !IsSoleLeader
         && _applier.BusyTicks > (_node.Role == RaftRole.Leader ? 3 : 1) * _settings.Core.ElectionTicks;
+
+    /// <summary>Sets or clears the fault of the group. No other replica can replace a sole voter, so it gets none.</summary>
+    public void PublishApplyFault()
+    {
+        ReplicaFault? fault = _settings.ApplyFailures.Fault;
+        _group.ApplyFailure = fault?.Reason;
+        _group.Report(_node.Log.Membership.Voters.Length > 1 ? fault : null);
+    }
 
     private void FeedApplier()
     {
@@ -48,7 +62,7 @@ internal sealed partial class ReplicaLoop
     // A single server with one client has nothing else to do, and waking the applier would only add latency.
     private void ApplyLoneEntry()
     {
-        if (HaltReason is not null || !IsSoleLeader || _node.Log.LastIndex != Applied + 1)
+        if (IsSilent || !IsSoleLeader || _node.Log.LastIndex != Applied + 1)
             return;
         WatchStall(ticked: false);
         if (!_node.HasCommitted)
@@ -69,22 +83,34 @@ internal sealed partial class ReplicaLoop
             Halt(unknown.Message);
             return;
         }
-        catch (Exception error) when (_applier.FailedUpTo is { } index && _node.Log.Membership.Voters.Length > 1)
+        catch (Exception error) when (_applier.FailedUpTo is { } index)
         {
             _settings.ApplyFailures.Note(index, error);
-            if (_settings.ApplyFailures.Fault is { } fault)
-                _group.Report(fault);
-            throw;
+            if (_settings.ApplyFailures.Fault is not { } fault)
+                throw;
+            RetryLater(fault, error);
+            return;
         }
 
         if (_settings.ApplyFailures.NoteApplied(Applied))
-            _group.Report(null);
+            PublishApplyFault();
         if (Applied < _journalEnd)
             _group.Rebuild.Advance();
         if (_node.IsInstalling)
             return;
         FlushIfDue();
         Publish();
+    }
+
+    // The supervisor would start a replica that has run for a moment again at once, and each start replays the journal.
+    private void RetryLater(ReplicaFault fault, Exception error)
+    {
+        TimeSpan pause = _settings.ApplyFailures.Pause;
+        _retry = (Now + pause, ExceptionDispatchInfo.Capture(error));
+        _log.Error("The metadata replica has stopped, and tries again in {0} s, because {1}", pause.TotalSeconds, fault.Reason);
+        PublishApplyFault();
+        _group.Publish(_group.Status with { Phase = RaftPhase.Recovering, Reason = fault.Reason, Readable = false });
+        FailPending(fault.Reason);
     }
 
     private void WatchApplier()

@@ -76,7 +76,10 @@ internal sealed partial class ReplicaLoop
     private bool AllowsGrowth() => _voterDisks.AllowGrowth(_settings.HasRoom(), _node.Log.Membership, Now);
 
     private void PublishVoterDisks()
-        => _group.AreOthersFull = !_voterDisks.AllowGrowth(leaderHasRoom: true, _node.Log.Membership, Now);
+    {
+        _group.AreOthersFull = !_voterDisks.AllowGrowth(leaderHasRoom: true, _node.Log.Membership, Now);
+        _group.HaveOthersRoom = _voterDisks.AllowGrowth(leaderHasRoom: false, _node.Log.Membership, Now);
+    }
 
     private DiskCondition OwnDisk()
     {

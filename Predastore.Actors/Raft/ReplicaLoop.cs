@@ -84,7 +84,9 @@ internal sealed partial class ReplicaLoop
     /// <exception cref="IOException">The state cannot be used any more. The host stops this loop and makes another one.</exception>
     public bool Receive(object message)
     {
-        if (HaltReason is not null)
+        if (_retry is { } retry && Now >= retry.At)
+            retry.Failure.Throw();
+        if (IsSilent)
             return true;
         switch (message)
         {
@@ -169,7 +171,7 @@ internal sealed partial class ReplicaLoop
     // Queue one pump behind everything that waits now, so that all of it goes into one Ready.
     private void Wake(bool ticked = false)
     {
-        if (HaltReason is not null)
+        if (IsSilent)
             return;
         do
         {
@@ -263,7 +265,7 @@ internal sealed partial class ReplicaLoop
 
     private void Carry(Ready ready)
     {
-        if (HaltReason is not null)
+        if (IsSilent)
             return;
         _node.Persisted(ready);
         if (ready.Install is { } install)

@@ -33,6 +33,14 @@ public sealed record RemoteObject(VersionRow Headers)
     /// <summary>True if the store encrypted it in such a way that its ETag is not an MD5.</summary>
     public bool HasOpaqueEtag { get; init; }
 
+    /// <summary>True if its decryption, which this cluster carries out, fails for any wrong byte.</summary>
+    public bool IsAuthenticated { get; init; }
+
+    /// <summary>
+    /// True if this cluster decodes the source's format itself. A bug in that would give the same wrong bytes twice.
+    /// </summary>
+    public bool IsDecodedHere { get; init; }
+
     /// <summary>Sentences for the migration report about what could not be kept; empty if everything was.</summary>
     public string Loss { get; init; } = "";
 }

@@ -146,15 +146,5 @@ internal static class StatusTable
         ? string.Create(CultureInfo.InvariantCulture, $"{Bytes(free)} ({100.0 * free / total:0} %)")
         : "?";
 
-    public static string Bytes(long? bytes)
-    {
-        if (bytes is not long count)
-            return "?";
-        string[] units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-        double value = count;
-        int unit = 0;
-        for (; value >= 1024 && unit < units.Length - 1; unit++)
-            value /= 1024;
-        return value.ToString(unit == 0 ? "0" : "0.0", CultureInfo.InvariantCulture) + " " + units[unit];
-    }
+    public static string Bytes(long? bytes) => bytes is long count ? SizeText.Format(count) : "?";
 }

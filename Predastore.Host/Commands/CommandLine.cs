@@ -44,7 +44,9 @@ internal static class CommandLine
 
     public static async Task<int> RunAsync(string[] args, CommandContext context)
     {
-        context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(context.Error) };
+        // If an error cannot be printed, the exit code must still report it.
+        var error = new LastingWriter(context.Error);
+        context = context with { Out = new TerminalWriter(context.Out), Error = new TerminalWriter(error) };
         if (args is [Completion.Request, .. var words])
         {
             return await GuardAsync(context, () =>

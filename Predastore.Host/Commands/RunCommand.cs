@@ -30,6 +30,7 @@ internal static class RunCommand
 
     private static async Task<ExitCode> RunAsync(CommandContext context, SettingValues given, CancellationToken cancellation)
     {
+        context = context.WithLastingOutput();
         LocalCluster? local = null;
         if (given.Of(FileSetting.ConfigFile) is not { } config)
         {

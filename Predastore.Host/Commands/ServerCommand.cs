@@ -21,7 +21,7 @@ internal static class ServerCommand
         };
         Option<bool> check = CommonOptions.Switch(
             "--check", "Only validate the flags, variables, settings file, certificate and key files. It opens no port, and "
-                + "writes nothing.");
+                + "writes nothing. With --import-minio, it also checks all of MinIO's objects, and prints the space plan.");
         Option<bool> verbose = CommonOptions.Switch(
             "--verbose", "With --check: print each setting with its value and its source. It also reads the shared settings "
                 + "from the data directories.");
@@ -51,7 +51,8 @@ internal static class ServerCommand
             DefaultTrust.Extend(settings.CertificateSearch.Extras.Authorities);
             var peers = ClusterFlags.Read(settings, context.Environment);
             if (result.GetValue(check))
-                return ServerCheck.Run(settings, peers, result.GetValue(verbose), context);
+                return await ServerCheck.RunAsync(settings, peers, result.GetValue(verbose), context, cancel);
+            context = context.WithLastingOutput();
             var start = new ServerStart(settings, peers, context, Guide)
             {
                 TryOther = (now, attempt) => BuiltInStart.TryPlan(now, peers, attempt, context),

@@ -43,6 +43,11 @@ internal sealed class SettingFlags(params IEnumerable<SettingRow> settings)
         Option option = row.Type.Flag switch
         {
             FlagKind.Texts => new Option<string[]>(name, aliases),
+            FlagKind.OnOrText => new Option<string?>(name, aliases)
+            {
+                Arity = ArgumentArity.ZeroOrOne,
+                CustomParser = result => result.Tokens is [var token] ? token.Value : "on",
+            },
             FlagKind.Switch => new Option<bool>(name, aliases),
             FlagKind.Number => new Option<int?>(name, aliases),
             FlagKind.Seconds => new Option<int?>(name, aliases) { CustomParser = result => DurationOption.Seconds<int>(result) },

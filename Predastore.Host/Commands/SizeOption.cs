@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
+using Predastore.Host.Config;
 using Predastore.Http.Admin;
 
 namespace Predastore.Host.Commands;
@@ -24,19 +25,15 @@ internal static class SizeOption
     {
         Description = description,
         HelpName = "N",
-        CustomParser = given => ForLimit(Read(name, given, SizeOfRate(given.Tokens[0].Value), ulong.MaxValue)),
+        CustomParser = given => ForLimit(Read(name, given, RateText.SizeOf(given.Tokens[0].Value), ulong.MaxValue)),
     };
 
     /// <summary>A size per second, or "none" for 0.</summary>
     public static Option<long> OfRate(string name) => new(name)
     {
-        CustomParser = given => given.Tokens[0].Value is var text && text == "none"
-            ? 0
-            : (long)Read(name, given, SizeOfRate(text), long.MaxValue, "a size such as 100MB, or none"),
+        CustomParser = given => RateText.Parse(given.Tokens[0].Value)
+            ?? (long)Read(name, given, RateText.SizeOf(given.Tokens[0].Value), long.MaxValue, RateText.Expected),
     };
-
-    /// <summary>The size in a rate: <c>10MB</c> for <c>10MB/s</c>. <c>10Mb/s</c> means bits, and stays invalid.</summary>
-    private static string SizeOfRate(string text) => text is [.., not 'b', '/', 's'] ? text[..^2] : text;
 
     /// <summary>Version 0.2.0 reads a number up to 10^12 with K, M or G, so larger sizes are rounded down to these.</summary>
     internal static string ForLimit(ulong bytes)

@@ -20,6 +20,9 @@ internal enum FlagKind
 {
     Text,
     Texts,
+
+    /// <summary>A text that may be left out, and is then "on".</summary>
+    OnOrText,
     Switch,
     Number,
     Seconds,

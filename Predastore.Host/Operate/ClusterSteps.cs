@@ -152,7 +152,7 @@ internal sealed class ClusterSteps(CurrentCluster current, ClusterNode node)
         uint[] others = [.. reports.Keys.Where(number => !reports[number].FileDigest.Span.SequenceEqual(digest)).Order()];
         if (others.Length > 0)
             return $"the configuration of node {string.Join(" and ", others)} differs from that of node {node.Node}";
-        return reports.Count > 1 && await VolumeImport.IsUnfinishedAsync(node.Store, cancel)
+        return reports.Count > 1 && await VolumeImport.BlocksJoinsAsync(node.Store, cancel)
             ? "the import of a MinIO volume has not ended"
             : null;
     }

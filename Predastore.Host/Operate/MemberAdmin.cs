@@ -54,7 +54,7 @@ internal sealed class MemberAdmin(CurrentCluster current, ClusterNode node)
 
     private async Task<NodeChange> AddAsync(NodeTarget target, CancellationToken cancel)
     {
-        if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
+        if (await VolumeImport.BlocksJoinsAsync(node.Store, cancel))
         {
             throw new AdminException(AdminFault.Invalid, "This store is still importing a MinIO volume, which a cluster cannot "
                 + "do. First run it with 's3d server --import-minio' until the import has ended.");

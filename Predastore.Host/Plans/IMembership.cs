@@ -13,6 +13,9 @@ internal interface IMembership
     /// <summary>False until all hosts of a new cluster have arrived.</summary>
     bool IsFormed { get; }
 
+    /// <summary>The names of the master keys of which an administrator has confirmed a copy.</summary>
+    IReadOnlyList<string> SavedKeys { get; }
+
     /// <summary>True if the definition gives this node a voter.</summary>
     bool ShouldVote { get; }
 

@@ -100,7 +100,9 @@ internal sealed class MetadataCopyRestore(RestoreTarget target, TextWriter outpu
             yield return $"the changes up to {TimeText.Format(copies[0].End.TimeMs)} in {copies[0].Directory}";
         else if (state.IsCutShort)
             yield return $"the changes in the damaged end of the log in {state.Copy.Directory}";
-        foreach (SurvivingJournal journal in journals
+        if (state.Failure is { } failure)
+            yield return $"entry {end + 1}, which cannot be applied ({failure.TrimEnd('.')}), and any later entry";
+        foreach (SurvivingJournal journal in journals.Where(one => state.Failure is null || !one.Reaches(state))
             .Where(one => one.Last.Index > end && (one.Reaches(state) || (!isChosen && one.Supersedes(state)))))
             yield return $"the entries up to {journal.Last.Index} in {journal.Directory}; restoring --from it may recover them";
         foreach (string disk in target.Disks.Values.Where(disk => state.IsBehind(disk, ofLaterHistories: !isChosen)))

@@ -91,7 +91,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         This is {(backup.Snapshot is { } number ? $"snapshot {number}" : "a backup")} of cluster {backup.Manifest.Cluster} ({backup.Manifest.ClusterId}) as of {TimeText.Format(backup.Manifest.Began)}.
         {effect}
         """ + (backup.Manifest.Unreadable == 0 ? "" : $" The backup also lacks the data of {backup.Manifest.Unreadable} objects or parts.")
-        + (backup.Manifest.Remote == 0 ? "" : $" The data of {backup.Manifest.Remote} versions was still in the migration source, and must be fetched from it.");
+        + (backup.Manifest.Remote == 0 ? "" : $" The data of {backup.Manifest.Remote} versions was still in the migration "
+            + "source, and must be fetched from it. If 's3d admin migrate reclaim' has run since this backup, the source no "
+            + "longer has them: use newer metadata.");
 
     private async Task<ExitCode> RestoreAsync(
         RestoreTarget target, RestoreInput input, SnapshotFile snapshot, CancellationToken cancel)

@@ -28,7 +28,7 @@ internal static class BuiltInStart
         if (settings is not { SettingsFile: null, MasterKeyFiles.Count: 0, Disks.UsedFlag: null })
             throw new StartupException(
                 $"{folder} has its own cluster.toml and master.key; edit those files, and do not specify others", ExitCode.Usage);
-        if (settings.MinioDirectory is not null)
+        if (settings.Values.Has(ServerSetting.ImportMinio))
             throw new StartupException($"{folder} has the built-in cluster; import into a new directory", ExitCode.Usage);
         var local = LocalCluster.Prepare(folder, context.Time);
         ClusterFile file = ClusterFile.Load(local.ConfigFile);

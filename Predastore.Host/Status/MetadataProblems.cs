@@ -14,9 +14,15 @@ internal static class MetadataProblems
     // One slow response looks the same. So the figures decide whether the cluster is down.
     public static IEnumerable<Problem> Group(ClusterStatus status, StatusInputs inputs)
     {
+        var members = inputs.Members;
+        if (FailingCommand(inputs) is { } failing)
+        {
+            yield return failing;
+            yield break;
+        }
+
         if (inputs.Rows is not null)
             yield break;
-        var members = inputs.Members;
         uint[] missing = [.. members.Voters.Where(voter => !inputs.Votes(voter)).Select(voter => voter.Node)];
         int reached = members.Voters.Length - missing.Length;
         yield return reached < members.Quorum && members.Voters.Length > 0
@@ -34,7 +40,7 @@ internal static class MetadataProblems
 
     public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
     {
-        bool refusesUploads = inputs.Reports.Values.Any(report => report.Replica is { OthersFull: true });
+        bool refusesUploads = inputs.Reports.Values.Any(report => report.Replica is { RefusesGrowth: true });
         ProblemKind full = refusesUploads ? MetadataFull with { Severity = Severity.Degraded } : MetadataFull;
 
         // The leader hears of free space up to a second later than the status does.
@@ -52,7 +58,8 @@ internal static class MetadataProblems
             {
                 yield return full.OfHost(
                     status, node,
-                    $"The metadata disk of node {node} is full (uploads fail if most metadata disks are): "
+                    $"The metadata disk of node {node} is full"
+                    + (refusesUploads ? ", so uploads fail: " : " (uploads fail if most metadata disks are): ")
                     + SpaceStatusOf.Cause(inputs.Space, volume => volume.Replicas.Contains(node)));
             }
 
@@ -106,5 +113,21 @@ internal static class MetadataProblems
                 + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"
                 + (inputs.Facts.OpensPeerPorts ? ", or add metadata replicas on other hosts." : "."));
         }
+    }
+
+    // While the other voters could form a quorum, starting them is the remedy, and it loses nothing.
+    private static Problem? FailingCommand(StatusInputs inputs)
+    {
+        var members = inputs.Members;
+        NodeReport[] failing = [.. inputs.Reports.Values.Where(report => report.Replica is { ApplyFailure.Length: > 0 } replica
+            && members.IsVoter(new(report.Node, replica.Incarnation))).OrderBy(report => report.Node)];
+        if (failing is [] || members.Voters.Length - failing.Length >= members.Quorum)
+            return null;
+        return CommandFails.Of(
+            OfMetadata,
+            $"Nothing can be read or written, because the metadata of node {string.Join(", ", failing.Select(one => one.Node))} "
+            + $"keeps failing at one command: {failing[0].Replica.ApplyFailure.TrimEnd('.')}. A restart does not help. "
+            + (members.Voters.Length == 1 ? "Stop the server, and" : "Stop all hosts, and on one of them")
+            + $" run 's3d recover' (docs/guides/{CommandFails.Guide}).");
     }
 }

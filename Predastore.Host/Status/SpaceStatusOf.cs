@@ -29,7 +29,8 @@ internal static class SpaceStatusOf
             (volume.Garbage - volume.GarbageBacklog, true, "deleted data takes", "Compaction frees deleted data."),
             (volume.Metadata, false, "metadata takes", "Delete small objects, or use a larger disk."),
             (volume.Other, false, "other files take",
-                "Remove files of other programs or snapshots from the file system. If there are none, this is its own overhead."),
+                "Remove files of other programs or snapshots from the file system, but never those of MinIO while a migration "
+                + "needs them. If there are none, this is its own overhead."),
             (volume.Reserve, false, "the reserve takes", "Lower the disk reserve, or use a larger disk."),
         ];
         var named = uses.OrderByDescending(use => use.Bytes)

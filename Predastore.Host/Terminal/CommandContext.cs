@@ -32,6 +32,9 @@ internal sealed record CommandContext
     /// <summary>Asks running nodes to stop, beside SIGTERM and SIGINT.</summary>
     public CancellationToken Stop { get; init; }
 
+    /// <summary>For a command that runs nodes. They must stop in order after their terminal has been closed.</summary>
+    public CommandContext WithLastingOutput() => this with { Out = new LastingWriter(Out) };
+
     public static CommandContext OfProcess(NodeStarter startNode) => new()
     {
         Out = Console.Out,

@@ -15,7 +15,8 @@ namespace Predastore.Http.Migration;
 /// <summary>The <c>move/*</c> admin actions. They only change metadata, and the jobs of the leader then do the work.</summary>
 /// <param name="gate">Its store reads through to the source where needed.</param>
 /// <param name="firstAccount">The default owner of migrated buckets.</param>
-public sealed class MigrationAdmin(Gate gate, string firstAccount)
+/// <param name="node">The migrations of this node.</param>
+public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode node)
 {
     private const int ReportEntriesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8;
 
@@ -33,6 +34,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         MigrationActions.Keys.By(KeysAsync),
         MigrationActions.Cut.By(CutoverAsync),
         MigrationActions.Finish.By(FinishAsync),
+        MigrationActions.Reclaim.By(ReclaimAsync),
         MigrationActions.Cancel.By(CancelAsync),
         MigrationActions.Report.By(ReportAsync),
         MigrationActions.Slashes.By(SlashesAsync),
@@ -48,7 +50,18 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
 
     private async Task<MigrationStatus> StatusAsync(
         string? remote, IReadOnlyList<string>? buckets, IReadOnlyList<string> warnings, CancellationToken cancel)
-        => MigrationViews.StatusOf(await _records.SelectAsync(remote, buckets, cancel), NowMs, warnings);
+    {
+        MigrationRow[] migrations = await _records.SelectAsync(remote, buckets, cancel);
+        if (!migrations.Any(RemoteMetadataRows.IsRunning))
+            return MigrationViews.StatusOf(migrations, NowMs, warnings);
+
+        // All migrations share the disks.
+        MigrationRow[] all = remote is null && buckets is null ? migrations : await _records.SelectAsync(null, null, cancel);
+        return MigrationViews.StatusOf(migrations, NowMs, warnings, await node.Service.PlanAsync(all, cancel)) with
+        {
+            Drives = migrations.Any(one => one.Move.Remote == VolumeRemote.Name) ? await node.DrivesAsync(cancel) : null,
+        };
+    }
 
     // A change must name its remote, so that nobody cuts over or cancels all migrations by accident.
     private async Task<MigrationRow[]> SelectForChangeAsync(
@@ -92,8 +105,17 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         using RemoteStore store = await _records.OpenSourceAsync(request.Remote, cancel);
         string account = request.Account ?? firstAccount;
         await _records.Rows.RequireAccountAsync(account, cancel);
-        return await RemoteMetadataRows.CallRemoteAsync(
+        MigrationStarted started = await RemoteMetadataRows.CallRemoteAsync(
             () => new MigrationStarter(gate, request, account, store).RunAsync(caller, cancel), "No migration was started.");
+        return started with { Warnings = [.. started.Warnings, .. await SpaceWarningsAsync(store, started.Started, cancel)] };
+    }
+
+    // The exact plan needs the listing, which can take hours. MinIO knows the size of its buckets at once.
+    private async Task<string[]> SpaceWarningsAsync(RemoteStore store, IReadOnlyList<string> buckets, CancellationToken cancel)
+    {
+        long bytes = buckets.Count == 0 ? 0 : await new SourceSettings(store.Connection).MinioBytesAsync(buckets, cancel);
+        MigrationRow[] rows = [new() { Move = new BucketMigration(), RemoteBytes = bytes }];
+        return bytes > 0 && (await node.Service.PlanAsync(rows, cancel))?.Describe(isReclaiming: false) is { } text ? [text] : [];
     }
 
     private async Task<MigrationStatus> LimitAsync(MigrationLimit request, CancellationToken cancel)
@@ -217,6 +239,24 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
         return await StatusAsync(request.Remote, request.Buckets, await _unmigrated.WarningsAsync(migrations, cancel), cancel);
     }
 
+    private async Task<MigrationStatus> ReclaimAsync(MigrationReclaim request, CancellationToken cancel)
+    {
+        ReclaimConsent.Validate(request);
+        string remote = request.Remote ?? VolumeRemote.Name;
+        if (request.Remote is null && (await _records.SelectAsync(null, null, cancel)).All(one => one.Move.Remote != remote))
+            throw new AdminException(AdminFault.Invalid, "This cluster has taken over no drives. Name the source with --remote.");
+        MigrationRow[] migrations = await SelectForChangeAsync(remote, request.Buckets, cancel);
+        var consent = new ReclaimConsent(gate, node);
+        if (request.Stop)
+        {
+            await consent.StopAsync(migrations, cancel);
+            return await StatusAsync(remote, request.Buckets, [], cancel);
+        }
+
+        await RequireResumedAsync(cancel);
+        return await StatusAsync(remote, request.Buckets, await consent.AgreeAsync(migrations, request, cancel), cancel);
+    }
+
     private async Task<MigrationStatus> CancelAsync(MigrationCancel request, CancellationToken cancel)
     {
         MigrationRow[] running = [.. (await SelectForChangeAsync(request.Remote, request.Buckets, cancel))
@@ -228,6 +268,16 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount)
             throw new AdminException(AdminFault.Refused,
                 $"Clients already use these buckets on this cluster: {RemoteResponse.QuoteAll(cutOver)}. They would lose every "
                 + "version that has not been copied yet. Use 's3d admin migrate finish', or add --force.");
+        }
+
+        // MinIO no longer sees the files of such a bucket, and no import can begin again.
+        string[] converting = [.. running.Where(one => one is { Move.Remote: VolumeRemote.Name, Reclaim: not null }
+            && one.PendingVersions > one.Failing).Select(one => one.Bucket)];
+        if (converting.Length > 0 && await node.DrivesAsync(cancel) is { Spare: >= 0 })
+        {
+            throw new AdminException(
+                AdminFault.Refused, $"These buckets are being converted: {RemoteResponse.QuoteAll(converting)}. "
+                + "Neither this cluster nor MinIO could read the rest of them. Let 's3d admin migrate reclaim' end.");
         }
 
         foreach (MigrationRow migration in running)

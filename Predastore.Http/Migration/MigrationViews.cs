@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Remotes;
 
@@ -10,11 +11,20 @@ internal static class MigrationViews
     // A shorter window gives no reliable rate.
     private const double RateSecondsMin = 10;
 
-    public static MigrationStatus StatusOf(IReadOnlyList<MigrationRow> migrations, long nowMs, IReadOnlyList<string> warnings)
-        => new(
-            [.. migrations.Select(migration => BucketOf(migration, nowMs))],
-            SecondsLeft([.. migrations.Where(RemoteMetadataRows.IsRunning)], nowMs),
-            warnings);
+    public static MigrationStatus StatusOf(
+        IReadOnlyList<MigrationRow> migrations, long nowMs, IReadOnlyList<string> warnings, SpacePlan? plan = null)
+    {
+        MigrationRow[] running = [.. migrations.Where(RemoteMetadataRows.IsRunning)];
+        MigrationSpace? space = plan is null || running.Length == 0 ? null : new(
+            plan.Needed, plan.Room, plan.Fits, plan.WhyNotReclaimable is null,
+            plan.Describe(isReclaiming: running.Any(migration => migration.Reclaim?.Consent is not null)));
+
+        // Without a consent, a bucket that does not fit is never copied.
+        MigrationRow[] moving =
+            [.. running.Where(migration => plan is not { Fits: false } || migration.Reclaim?.Consent is not null)];
+        long? secondsLeft = space?.Problem is null ? SecondsLeft(moving, nowMs) : null;
+        return new([.. migrations.Select(migration => BucketOf(migration, nowMs))], secondsLeft, warnings) { Space = space };
+    }
 
     public static MigratedBucket BucketOf(MigrationRow migration, long nowMs)
         => new(migration.Bucket, migration.Move.Remote, PhaseOf(migration))
@@ -38,6 +48,14 @@ internal static class MigrationViews
             Stuck = IsStuck(migration),
             BytesPerSecond = (long)PerSecond(migration, migration.Rate?.Bytes ?? 0, nowMs),
             Limit = (long)migration.BytesPerSecond,
+            Reclaim = migration.Reclaim is not { } reclaim
+                ? null
+                : new(TimeOf(reclaim.ConsentMs) ?? default, reclaim.Keys, reclaim.Bytes)
+                {
+                    Stopped = reclaim.Consent is null,
+                    Waits = reclaim.Waits.Length > 0 && RemoteMetadataRows.IsRunning(migration) ? reclaim.Waits : null,
+                    Kept = reclaim.HasKept ? reclaim.Kept : null,
+                },
             Error = migration.Error.Length > 0 ? migration.Error : null,
         };
 
@@ -46,17 +64,19 @@ internal static class MigrationViews
         NoteKind.NoteSetting when note.Key == MigrationRecords.BucketSettingsKey
             => new("setting", bucket, null, null, note.Text),
         NoteKind.NoteSetting => new("setting", null, note.Key, null, note.Text),
+        NoteKind.NoteKept => new("kept", bucket, note.Key.Length > 0 ? note.Key : null, null, note.Text),
         _ => new(KindOf(note.Kind), bucket, note.Key, note.VersionId, note.Text),
     };
 
     // Nothing is left to wait for, and only the administrator can end the migration.
     public static bool IsStuck(MigrationRow migration)
-        => migration is { Move.Phase: MigrationPhase.CutOver, Finish: true, CleanChecks: > 0, OnlyFailuresAreLeft: true }
-            && !IsVerifying(migration)
-            && migration is { Drop: false, Failing: > 0 } or { HasOpenMismatches: true };
+        => migration is { Move.Phase: MigrationPhase.CutOver, Finish: true, IsSourceChecked: true, OnlyFailuresAreLeft: true }
+            and ({ Drop: false, Failing: > 0 } or { HasOpenMismatches: true } or { Accept: false, Reclaim.Kept: > 0 });
 
-    private static bool IsVerifying(MigrationRow migration)
-        => RemoteMetadataRows.IsRunning(migration) && migration.Verification is { Stage: not VerifyStage.VerifyDone };
+    // The listing can end before the first pass has been recorded.
+    private static bool IsVerifying(MigrationRow migration) => RemoteMetadataRows.IsRunning(migration)
+        && migration is { Reclaim: null }
+            and ({ Verification.Stage: not VerifyStage.VerifyDone } or { Verification: null, Reconciled: true });
 
     private static VerifiedCounts? CountsOf(MigrationRow migration)
         => migration.Verification is not { Final: true, Stage: VerifyStage.VerifyDone } pass

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Admin.Users;
@@ -88,6 +89,27 @@ internal sealed partial class SourceSettings(RemoteConnection connection)
     {
         RemoteCall call = bucket is null ? new RemoteCall("/") : RemoteCall.Of(bucket, Guid.NewGuid().ToString());
         return (await connection.SendAsync(call with { IsHead = true }, cancel)).IsOfMinio;
+    }
+
+    /// <summary>The size of some buckets as MinIO has last measured it; 0 if the source does not say.</summary>
+    public async Task<long> MinioBytesAsync(IReadOnlyList<string> buckets, CancellationToken cancel)
+    {
+        try
+        {
+            var call = new RemoteCall("/minio/admin/v3/accountinfo") { BytesMax = ExportBytesMax };
+            if (!await IsMinioAsync(buckets[0], cancel)
+                || await connection.SendAsync(call, cancel) is not { IsOk: true, Body: { } body })
+                return 0;
+            using JsonDocument account = JsonDocument.Parse(body);
+            return account.RootElement.GetProperty("Buckets").EnumerateArray()
+                .Where(bucket => buckets.Contains(bucket.GetProperty("name").GetString()))
+                .Sum(bucket => bucket.GetProperty("size").GetInt64());
+        }
+        catch (Exception error) when (error is RemoteStoreException or JsonException or KeyNotFoundException
+            or InvalidOperationException or FormatException or OverflowException)
+        {
+            return 0;
+        }
     }
 
     /// <summary>The equivalent of <c>mc admin cluster iam export</c>.</summary>

@@ -51,6 +51,7 @@ public static class AdminRoutes
         new("RewindRestore"),
         new("ManageRewind"),
         new("Migrate"),
+        new("DeleteMigrationSource"),
         new("ImportIAM", Mc: "PUT import-iam-v2"),
         new("ImportBucketMetadata", Mc: "PUT import-bucket-metadata"),
         new("SetBucketTarget", Mc: "PUT set-remote-target, DELETE remove-remote-target"),

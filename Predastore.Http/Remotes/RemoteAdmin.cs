@@ -108,7 +108,7 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
             caller.Require(MigrationActions.Start.Name);
         RemoteRow row = parsed ?? existing?.Clone() ?? throw new AdminException(
             AdminFault.NotFound, $"There is no remote {request.Name}. A new one needs --address, --key-id and --secret-file.");
-        Require(!VolumeRemote.Is(row), $"{VolumeRemote.OnlyAtStart} It has no key and no options.");
+        Require(!VolumeRemote.Is(existing ?? row), $"{VolumeRemote.OnlyAtStart} It has no key and no options.");
         if (change == Change.Key)
             RemoteRows.SetKey(row, request, gate.Masters);
         RemoteRows.SetOptions(row, request, existing ?? row, gate.Masters);

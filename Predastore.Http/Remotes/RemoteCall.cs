@@ -14,6 +14,11 @@ internal sealed record RemoteCall(string Path)
 
     public bool IsHead { get; init; }
 
+    /// <summary>PUT or DELETE; null for a read. Such a request may be sent several times too.</summary>
+    public HttpMethod? Change { get; init; }
+
+    public byte[]? Body { get; init; }
+
     /// <summary>True to accept the content encodings that an object may be stored in.</summary>
     public bool AcceptsEncodings { get; init; }
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Net;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
@@ -28,6 +29,8 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
     public TimeProvider Time => time;
 
     public bool IsPlain => row.IsPlain;
+
+    public string Address => row.Address;
 
     /// <returns>The response, whatever its status.</returns>
     /// <exception cref="RemoteStoreException">
@@ -128,7 +131,10 @@ internal sealed class RemoteConnection(RemoteRow row, RemoteSecrets secrets, Tim
 
     private async Task<RemoteResponse> SendOnceAsync(RemoteCall call, CancellationToken cancel)
     {
-        using HttpRequestMessage request = _signer.Sign(call.IsHead ? HttpMethod.Head : HttpMethod.Get, call, SigV4.EmptySha256);
+        HttpMethod method = call.Change ?? (call.IsHead ? HttpMethod.Head : HttpMethod.Get);
+        using HttpRequestMessage request = call.Body is { } body
+            ? _signer.Sign(method, call, Convert.ToHexStringLower(SHA256.HashData(body)), new ByteArrayContent(body))
+            : _signer.Sign(method, call, SigV4.EmptySha256);
 
         // Not signed, because the front end of Google Cloud Storage changes this header.
         if (call.AcceptsEncodings)

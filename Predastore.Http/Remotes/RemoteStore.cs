@@ -10,10 +10,10 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Remotes;
 
 /// <summary>
-/// A read-only client for another S3 store, which hides the quirks of the common implementations. This file lists buckets, and
-/// the other two read versions and their parts. Thread-safe.
+/// A client for another S3 store, which hides the quirks of the common implementations. This file lists buckets, and the other
+/// two read versions and their parts. Only <see cref="MinioDeletion"/> changes anything there. Thread-safe.
 /// </summary>
-public sealed partial class RemoteStore : IMigrationSource, IDisposable
+public sealed partial class RemoteStore : IReclaimableSource, IDisposable
 {
     internal const int PageBytesMax = 8 << 20;
     internal const string CurrentOnlyAdvice = "migrate only the current objects with 's3d admin migrate start --current-only'";
@@ -145,6 +145,19 @@ public sealed partial class RemoteStore : IMigrationSource, IDisposable
     }
 
     IMigrationSource IMigrationSource.CurrentOnly() => CurrentOnly();
+
+    Task<ReclaimTerms> IReclaimableSource.GetReclaimTermsAsync(MigrationRow migration, CancellationToken cancel)
+        => new MinioDeletion(this).GetTermsAsync(migration.Bucket, cancel);
+
+    Task<LeftoverPage> IReclaimableSource.ListLeftoversAsync(
+        MigrationRow migration, string after, int limit, CancellationToken cancel)
+        => new MinioDeletion(this).ListAsync(migration, after, limit, cancel);
+
+    Task<string?[]> IReclaimableSource.DeleteAsync(MigrationRow migration, IReadOnlyList<Leftover> keys, CancellationToken cancel)
+        => new MinioDeletion(this).DeleteAsync(migration, keys, cancel);
+
+    Task<Stream> IReclaimableSource.ReadConfirmedAsync(RemoteVersion version, CancellationToken cancel)
+        => ReadAsync(version, 0, (long)version.Listed.Size, cancel);
 
     /// <inheritdoc/>
     public void Dispose() => Connection.Dispose();

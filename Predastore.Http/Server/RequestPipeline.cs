@@ -71,7 +71,7 @@ internal sealed class RequestPipeline
         _admin = new AdminDoor(actions, gate, dispatcher);
         _minio = new MinioPaths(gate, () => options.Health.IsReady);
         _mc = new McDoor(gate, actions, dispatcher, options.Health.StatusAsync);
-        _stopCheck = new StopCheck(options.Health, gate.Time);
+        _stopCheck = new StopCheck(options.Health, gate.Time, options.MayStop);
         _identity = new IdentityDoor(gate, dispatcher, options.Loggers.CreateLogger<IdentityDoor>());
         _websites = new WebsiteDoor((http, name, instead) => Open(http, RawTarget.Parse("/"), name, AuthResult.Anonymous, instead));
     }

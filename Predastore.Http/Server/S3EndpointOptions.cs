@@ -74,6 +74,11 @@ public sealed record S3EndpointOptions : GateOptions
     /// <summary>Makes what <c>/_/admin/</c> serves.</summary>
     public Func<Gate, AdminActions> Admin { get; init; } = _ => AdminActions.None;
 
+    /// <summary>
+    /// False if this node has something besides its disks and its replica that the cluster cannot do without now.
+    /// </summary>
+    public Func<CancellationToken, Task<bool>>? MayStop { get; init; }
+
     /// <summary>The store for replication; null for a gate that neither sends nor takes any.</summary>
     public IReplicationStore? LinkStore { get; init; }
 

@@ -1,9 +1,10 @@
+using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 
 namespace Predastore.Http.Server;
 
 /// <summary>Answers <c>/_/health/stoppable</c>. Anybody may ask, and a status asks all nodes, so callers share one status a second. Thread-safe.</summary>
-internal sealed class StopCheck(INodeHealth health, TimeProvider time)
+internal sealed class StopCheck(INodeHealth health, TimeProvider time, Func<CancellationToken, Task<bool>>? mayStop = null)
 {
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
@@ -27,9 +28,10 @@ internal sealed class StopCheck(INodeHealth health, TimeProvider time)
         using var limit = new CancellationTokenSource(WaitMax, time);
         try
         {
-            return health.IsReady && ClusterHealth.CanSpareAnswerer(await health.StatusAsync(limit.Token));
+            return health.IsReady && ClusterHealth.CanSpareAnswerer(await health.StatusAsync(limit.Token))
+                && (mayStop is null || await mayStop(limit.Token));
         }
-        catch (OperationCanceledException)
+        catch (Exception error) when (error is OperationCanceledException or StoreException)
         {
             return false;
         }

@@ -85,6 +85,14 @@ groups:
   # The rest is generated from the table of problems.
   - name: predastore-problems
     rules:
+      - alert: PredastoreMetadataCommandFails
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="metadata-command-fails"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The metadata replicas cannot apply a command: {{ $labels.subject }}"
+          description: "Keep all files, and report the error. Stop all hosts, run 's3d recover' on one of them, and start them again. Next: s3d status --verbose"
+
       - alert: PredastoreQuorumLost
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="quorum-lost"}[2m])) == 1
         labels:
@@ -476,6 +484,22 @@ groups:
         annotations:
           summary: "A migration or an import cannot use its source: {{ $labels.subject }}"
           description: "Start the source, or repair its address and its key. Next: s3d admin migrate status"
+
+      - alert: PredastoreMigrationTooLarge
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="migration-too-large"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The rest of a migration does not fit on the disks: {{ $labels.subject }}"
+          description: "Add disks, or let the migration delete each key at its source. Next: s3d admin migrate status"
+
+      - alert: PredastoreMinioDrivesOffline
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="minio-drives-offline"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "Objects that are still in the format of MinIO have lost redundancy: {{ $labels.subject }}"
+          description: "Bring the drives back, or convert the objects. Nothing heals them in MinIO's format. Next: s3d admin migrate status"
 
       - alert: PredastoreEventsWait
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="events-wait"}[2m])) == 1

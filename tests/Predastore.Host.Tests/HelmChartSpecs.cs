@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Predastore.Host.Config;
@@ -43,15 +42,8 @@ public sealed class HelmChartSpecs
     {
         using var temp = new TempFolder();
         using var runner = new CommandRunner();
-        string text = await RenderAsync(values);
-        WriteSecrets(temp, text);
-        string script = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "deploy/helm/predastore/files/node.sh"));
-        script = Regex.Replace(script, "/etc/predastore(-settings)?|/tmp", temp.Path).Replace("exec s3d", "echo -n");
-        var start = new ProcessStartInfo("bash", ["-c", $"{script}\nNODE=1 run_node"]);
-        foreach (Match variable in Regex.Matches(text, "{name: ([A-Z_]+), value: \"(.*)\"}"))
-            start.Environment[variable.Groups[1].Value] = variable.Groups[2].Value;
 
-        string line = (await ExternalProgram.RunAsync(start)).Require();
+        string line = await NodeScript.RunAsync(temp, await RenderAsync(values), ordinal: 1);
 
         Assert.Matches(pattern, line);
         Assert.True(await runner.RunAsync([.. line.Split(' '), "--check"]) == 0, runner.Error.ToString());
@@ -127,6 +119,7 @@ public sealed class HelmChartSpecs
     [InlineData("extraVolumes[0].name=nas", "nas is not mounted")]
     [InlineData("nodes=3,shards=4+2", "more than the 3 shards")]
     [InlineData("nodes=2", "two nodes stop")]
+    [InlineData("nodes=3,lost.metadata={0}", "begin at 1")]
     [InlineData("disk=2", "disk")]
     [InlineData("root.password=short", "password")]
     [InlineData("nodes=3,tlsSecret=tls,service.https=false", "need HTTPS")]
@@ -137,13 +130,4 @@ public sealed class HelmChartSpecs
 
     private static async Task<string> PodAsync(string values)
         => Regex.Match(await RenderAsync($"existingSecret=own,{values}"), "(?s)podManagementPolicy.*volumeClaimTemplates").Value;
-
-    private static void WriteSecrets(TempFolder temp, string manifests)
-    {
-        foreach ((string name, byte[] content) in SecretEntries(manifests))
-        {
-            File.WriteAllBytes(temp[name], content);
-            File.SetUnixFileMode(temp[name], UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        }
-    }
 }

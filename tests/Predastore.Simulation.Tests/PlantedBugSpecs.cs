@@ -35,9 +35,9 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
         [nameof(PlantedBug.CopyWithOldKey)] = 27,
         [nameof(PlantedBug.HeadersNotReadAgain)] = 8,
         [nameof(PlantedBug.UnknownLockIgnored)] = 4,
-        [nameof(PlantedBug.StaleListingMerged)] = 52,
+        [nameof(PlantedBug.StaleListingMerged)] = 79,
         [nameof(PlantedBug.HealedUnseen)] = 69,
-        [nameof(PlantedBug.LoneMarkerExpiredEarly)] = 29,
+        [nameof(PlantedBug.LoneMarkerExpiredEarly)] = 5,
         [nameof(PlantedBug.FailedSyncIgnored)] = 18,
         [nameof(PlantedBug.CopyNotCounted)] = 3,
         [nameof(PlantedBug.LateWriteApplied)] = 13,
@@ -69,6 +69,9 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     private static readonly string[] OfRewind =
         [nameof(PlantedBug.RewindSinceKept), nameof(PlantedBug.RewindReferenceMissing), nameof(PlantedBug.RewindLockIgnored)];
 
+    /// <summary>No simulation reads MinIO's drives. The cluster tests plant these bugs in real servers.</summary>
+    private static readonly string[] OfRealServers = [nameof(PlantedBug.MinioShardsSwapped)];
+
     public static TheoryData<string> BugsOfRewind => [.. OfRewind];
 
     public static TheoryData<string> BugsOfLaws => [.. OfLaws];
@@ -76,7 +79,8 @@ public sealed class PlantedBugSpecs(ITestOutputHelper output)
     public static TheoryData<string> BugsOfLinks => [.. Names.Where(IsOfLinks).Except(OfLaws).Append(nameof(PlantedBug.ClockNotRaised))];
 
     private static IEnumerable<string> Names
-        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>()).Except([nameof(PlantedBug.None), .. OfRewind]);
+        => Enum.GetNames<RaftFault>().Concat(Enum.GetNames<PlantedBug>())
+            .Except([nameof(PlantedBug.None), .. OfRewind, .. OfRealServers]);
 
     [Theory]
     [MemberData(nameof(Bugs))]

@@ -18,10 +18,10 @@ done
 
 
 class Client:
-    def __init__(self, release):
+    def __init__(self, release, service=NAME):
         self.release = release
         self.digests = {}
-        variables = {"KEY": ":".join(release.root_key()), "URL": f"http://{NAME}:9000/data"}
+        variables = {"KEY": ":".join(release.root_key()), "URL": f"http://{service}:9000/data"}
         release.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "client"}, "spec": {
             "restartPolicy": "Never", "terminationGracePeriodSeconds": 0,
             "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}},

@@ -1,4 +1,4 @@
-"""A release of the chart in a namespace of its own, driven with helm and kubectl. It never runs a command in a pod."""
+"""A release of the chart in a namespace of its own, driven with helm and kubectl."""
 import base64
 import contextlib
 import json
@@ -40,7 +40,8 @@ class Release:
     def __init__(self, image):
         self.namespace = f"predastore-test-{secrets.token_hex(3)}"
         self.image = image
-        self.secret = NAME
+        self.secret = self.stateful_set = NAME
+        self.key = None
         self.values = {
             "image": image_values(image), "nodes": 3, "oneNodePerMachine": False, "updateSecondsPerNode": 400,
             "storage": {"size": "2Gi", "metadataSize": "2Gi"}, "buckets": [{"name": "data"}],
@@ -72,13 +73,19 @@ class Release:
         self.require("helm", "upgrade", "--install", "s3", chart, "--values=-", f"--timeout={WAIT_SECONDS}s", *flags,
                      text=json.dumps(self.values))
 
-    def refused(self, **values):
-        """Returns what Helm prints for an upgrade that must fail and change nothing."""
-        before = self.state()
-        done = self.run("helm", "upgrade", "s3", CHART, "--values=-", text=json.dumps(self.values | values))
+    def failed(self, **values):
+        """Returns what Helm prints for an install or an upgrade that must fail."""
+        done = self.run("helm", "upgrade", "--install", "s3", CHART, "--values=-", f"--timeout={WAIT_SECONDS}s",
+                        text=json.dumps(self.values | values))
         assert done.returncode != 0, f"the upgrade to {values} succeeded"
-        assert self.state() == before, "a refused upgrade has changed the release"
         return done.stdout + done.stderr
+
+    def refused(self, **values):
+        """The same for an upgrade that must also change nothing."""
+        before = self.state()
+        printed = self.failed(**values)
+        assert self.state() == before, "a refused upgrade has changed the release"
+        return printed
 
     def sync(self, **values):
         """Applies the output of "helm template" in the phases of Argo CD. Returns the log of a failed job, or None."""
@@ -103,7 +110,7 @@ class Release:
 
     def state(self):
         files = self.get("secrets", "--selector=app.kubernetes.io/name=predastore,app.kubernetes.io/component!=check")["items"]
-        return self.pod_ids(), self.get("statefulset", NAME)["spec"], [one["data"] for one in files]
+        return self.pod_ids(), self.get("statefulset", self.stateful_set)["spec"], [one["data"] for one in files]
 
     def is_ready(self):
         ready = [pod for pod in self.pods().values() if "deletionTimestamp" not in pod["metadata"]
@@ -115,8 +122,9 @@ class Release:
         wait_for("the store has healed", lambda: self.status()["health"] in ("ok", "warning"))
 
     def may_evict(self, node):
-        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": f"{NAME}-{node}"}}
-        path = f"/api/v1/namespaces/{self.namespace}/pods/{NAME}-{node}/eviction?dryRun=All"
+        pod = f"{self.stateful_set}-{node}"
+        eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": pod}}
+        path = f"/api/v1/namespaces/{self.namespace}/pods/{pod}/eviction?dryRun=All"
         done = self.run("kubectl", "create", "--raw", path, "--filename=-", text=json.dumps(eviction))
         assert done.returncode == 0 or "disruption budget" in done.stderr, done.stderr
         return done.returncode == 0
@@ -125,11 +133,12 @@ class Release:
         return base64.b64decode(self.get("secret", self.secret)["data"][name]).decode()
 
     def root_key(self):
-        return self.entry("root-user"), self.entry("root-password")
+        return self.key or (self.entry("root-user"), self.entry("root-password"))
 
     @contextlib.contextmanager
-    def forward(self, port=9000, node=1):
-        words = ["kubectl", "--namespace", self.namespace, "port-forward", "--address=127.0.0.1", f"{NAME}-{node}", f":{port}"]
+    def forward(self, port=9000, node=1, pod=None):
+        pod = pod or f"{self.stateful_set}-{node}"
+        words = ["kubectl", "--namespace", self.namespace, "port-forward", "--address=127.0.0.1", pod, f":{port}"]
         with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as process:
             try:
                 assert select.select([process.stdout], [], [], 60)[0], "the port was not forwarded"
@@ -138,9 +147,9 @@ class Release:
                 process.kill()
 
     @contextlib.contextmanager
-    def s3(self, key=None, node=1):
+    def s3(self, key=None, node=1, pod=None):
         user, password = key or self.root_key()
-        with self.forward(node=node) as address:
+        with self.forward(node=node, pod=pod) as address:
             yield boto3.client("s3", "us-east-1", endpoint_url=f"http://{address}", aws_access_key_id=user,
                                aws_secret_access_key=password, config=botocore.config.Config(proxies={}))
 

@@ -24,10 +24,10 @@ def require_text(part, text):
 
 
 def lose_volumes(release, node, *volumes):
-    claims = [f"{volume}-{NAME}-{node}" for volume in volumes]
+    claims = [f"{volume}-{release.stateful_set}-{node}" for volume in volumes]
     before = {release.get("pvc", claim)["spec"]["volumeName"] for claim in claims}
     release.kubectl("delete", "pvc", *claims, "--wait=false")
-    release.kubectl("delete", "pod", f"{NAME}-{node}")
+    release.kubectl("delete", "pod", f"{release.stateful_set}-{node}")
     release.wait_until_healed()
     assert before.isdisjoint(release.get("pvc", claim)["spec"]["volumeName"] for claim in claims)
     wait_for("the metadata has all its voters", lambda: release.status()["raft"]["votersReachable"] >= 3)

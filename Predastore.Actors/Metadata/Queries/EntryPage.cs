@@ -12,7 +12,9 @@ internal sealed class EntryPage(QueryResult result, int limit, bool isBrief)
 
     public void Add(ListEntry entry)
     {
-        entry.Version?.ClearData();
+        // The scan of a migration must see which versions to ask the source about again.
+        if (entry.Version is not { Remote.IsDoubtful: true })
+            entry.Version?.ClearData();
         if (isBrief)
         {
             entry.Version?.Tags.Clear();

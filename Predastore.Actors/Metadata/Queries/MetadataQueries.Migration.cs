@@ -61,6 +61,16 @@ public sealed partial class MetadataQueries
         return new QueryResult { Moves = new MigrationPage { Matches = { matches } } };
     }
 
+    private QueryResult Answer(MatchLeftovers query)
+    {
+        QueryResult result = Answer(new ListMoves { Bucket = query.Bucket });
+        if (result is not { Bucket.Move.Phase: MigrationPhase.CutOver, Moves.Moves: [{ Reconciled: true } migration] })
+            return Refuse(ResultCode.ResultNotFound);
+        var match = new LeftoverMatch(_rows, result.Bucket, migration, query.HasStaleDrives);
+        result.Moves.Copies.AddRange(query.Versions.Take(RowsMax).Select(match.Of));
+        return result;
+    }
+
     // Versions without data come first. Headers are fetched again only after the cutover.
     private QueryResult Answer(ListPendingFetches query)
     {

@@ -69,6 +69,7 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.ListMoveNotes => Answer(query.ListMoveNotes),
             Query.OpOneofCase.ListPendingFetches => Answer(query.ListPendingFetches),
             Query.OpOneofCase.MatchListing => Answer(query.MatchListing),
+            Query.OpOneofCase.MatchLeftovers => Answer(query.MatchLeftovers),
             Query.OpOneofCase.ListLinks => Answer(query.ListLinks),
             Query.OpOneofCase.ListBacklog => Answer(query.ListBacklog),
             Query.OpOneofCase.ListLinked => Answer(query.ListLinked),

@@ -173,5 +173,9 @@ public sealed class ReplicaRemains : IDisposable
         {
             _losses.Add($"Entry {Last.Index + 1} of the journal needs a record that is lost.");
         }
+        catch (Exception error) when (ApplyFailures.IsOfEntry(error))
+        {
+            _losses.Add($"Entry {Last.Index + 1} of the journal cannot be applied: {error.Message.TrimEnd('.')}.");
+        }
     }
 }

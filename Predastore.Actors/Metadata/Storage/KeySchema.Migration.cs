@@ -15,6 +15,7 @@ public static partial class KeySchema
     internal const byte PendingHeadersTable = 0x84;
     internal const byte MigrationNoteTable = 0x85;
     internal const byte VerifiedTable = 0x86;
+    internal const byte ProofTable = 0x87;
 
     internal static byte[] ForeignId(ulong bucketId, string key, string id)
         => OfKey(ForeignIdTable, bucketId, key, Encoding.UTF8.GetBytes(id));
@@ -36,6 +37,19 @@ public static partial class KeySchema
         BinaryPrimitives.WriteUInt64BigEndian(inverted, ~row.Position.Index);
         return OfKey(table, row.BucketId, row.Key, inverted);
     }
+
+    internal static byte[] PendingFetchesOf(byte table, ulong bucketId, string key) => OfKey(table, bucketId, key, []);
+
+    /// <summary>The key of the pending fetch of a version; null if it needs nothing from the source.</summary>
+    internal static byte[]? PendingFetch(VersionRow row) => row switch
+    {
+        { Remote: not null } => PendingFetch(PendingDataTable, row),
+        { Headers: HeadersRead.HeadersBeforeCut } => PendingFetch(PendingHeadersTable, row),
+        _ => null,
+    };
+
+    // The value is one byte, the CopyProof of the version's copy.
+    internal static byte[] Proof(VersionRow row) => PendingFetch(ProofTable, row);
 
     internal static (string Key, Position Position) VersionOfPendingFetch(ReadOnlySpan<byte> key) => (
         Unescape(key[BucketBytes..^(sizeof(ulong) + TerminatorBytes)]),

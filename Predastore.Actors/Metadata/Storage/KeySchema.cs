@@ -64,6 +64,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 83 bucket 8, key*, stamp 8 inverted               owed bytes       -> PendingFetch
 /// 84 bucket 8, key*, stamp 8 inverted               owed headers     -> PendingFetch
 /// 85 bucket 8, key*, kind 1, version id             note of a move   -> MigrationNote
+/// 86 bucket 8, key*, stage 1                        verified key     -> Verification, with only its pass
+/// 87 bucket 8, key*, stamp 8 inverted               proof of a copy  -> CopyProof, 1 B
 /// 90 link 8                                         link             -> ReplicationStreamRow
 /// 91 link 8, key*, slot 12                          due              -> BacklogEntry
 /// 92 link 8, since_ms 8, first change 8             due, waiting     -> the due key

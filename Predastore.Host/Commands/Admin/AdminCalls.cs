@@ -14,7 +14,10 @@ internal sealed record AdminCalls(CommandContext Context, StatusTarget Target, T
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     public Task<TAnswer> RunAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request)
-        => new AdminClient(Context.Time).RunAsync(Target, action, request, AdminClient.ActionTimeout, Cancel);
+        => RunAsync(action, request, AdminClient.ActionTimeout);
+
+    public Task<TAnswer> RunAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> action, TRequest request, TimeSpan timeout)
+        => new AdminClient(Context.Time).RunAsync(Target, action, request, timeout, Cancel);
 
     public Task<TAnswer> RunAsync<TAnswer>(AdminContract<NoArguments, TAnswer> action) => RunAsync(action, new NoArguments());
 

@@ -69,7 +69,7 @@ internal static class BackupCommand
         if (remote > 0)
         {
             context.Out.WriteLine($"The backup is incomplete. It lacks the data of {Plural.Count(remote, "version")} still in the "
-                + "migration source. Keep the source until a later backup has them.");
+                + "migration source. Keep the source until a later backup has them, and back up again after a reclaim.");
         }
 
         return unreadable == 0 ? ExitCode.Ok

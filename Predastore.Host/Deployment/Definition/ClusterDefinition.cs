@@ -125,6 +125,9 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
         return last.Node == member.Node ? own.Host : $"node-{member.Node}.invalid";
     }
 
+    public ClusterDefinition WithChosenScheme(ClusterLayout layout)
+        => this with { Data = layout.Data, Parity = layout.Parity, IsSchemeChosen = true };
+
     public ClusterLayout Recommended()
     {
         int[] disks = [.. Members.Select(one => one.Disks.Count).Where(count => count > 0).DefaultIfEmpty(1)];

@@ -37,12 +37,12 @@ internal sealed record HostDirectories(IReadOnlyList<FoundDirectory> Data, Found
     /// <summary>Reads the directories. It changes nothing.</summary>
     /// <exception cref="StartupException">Two paths lead to one directory.</exception>
     public static HostDirectories Read(
-        IReadOnlyList<string> data, string? metadata, string? importedVolume = null, bool allowsOtherFiles = false,
-        bool probes = true)
+        IReadOnlyList<string> data, string? metadata, IReadOnlyList<string>? minioDrives = null,
+        bool allowsOtherFiles = false, bool probes = true)
     {
         FoundDirectory[] found = FoundDirectory.ReadAll(
             [.. data.Append(metadata).OfType<string>().Distinct()], probes,
-            path => StoreFolders.RequireUsable(path, allowsOtherFiles || !data.Contains(path), importedVolume));
+            path => StoreFolders.RequireUsable(path, allowsOtherFiles || !data.Contains(path), minioDrives));
 
         // A store that already keeps its metadata under a second path of a data directory must go on starting.
         DirectoryAliases.Refuse(found

@@ -76,6 +76,15 @@ internal sealed class MemberDirectories(IReadOnlyList<string> directories)
         return id;
     }
 
+    /// <summary>Undoes <see cref="Enroll"/>, unless the host has written anything else since.</summary>
+    public void Unenroll()
+    {
+        if (Directory.GetFileSystemEntries(OwnOf(directories[0])) is not [var only] || only != EnrollmentFile)
+            return;
+        File.Delete(only);
+        Directory.Delete(OwnOf(directories[0]));
+    }
+
     public static MemberState? StateIn(string directory) => MemberState.TryDecode(StoreFiles.Read(MemberFileOf(directory)));
 
     // Another drive may have been mounted since the start, or none.

@@ -42,13 +42,14 @@ internal static partial class StoreFolders
             .Where(name => ResourceName.IsValidBucket(name) && IsEmptyFolder(Path.Combine(folder, name))),
     ];
 
-    public static void RequireUsable(string folder, bool allowsOtherFiles = false, string? importedVolume = null)
+    public static void RequireUsable(string folder, bool allowsOtherFiles = false, IReadOnlyList<string>? minioDrives = null)
     {
+        bool isImported = (minioDrives ??= []).Contains(folder);
         if (File.Exists(folder))
             throw new StartupException($"{folder} is a file; specify a data directory");
 
         // A store that is already there must still start, and gets a warning.
-        if (folder != importedVolume && !Directory.Exists(Path.Combine(folder, Own))
+        if (!(isImported && MinioVolume.IsIn(folder)) && !Directory.Exists(Path.Combine(folder, Own))
             && MinioVolume.FindBucketAround(folder) is { } bucket)
         {
             throw new StartupException($"{bucket} would be a bucket of MinIO, and deleting that bucket would erase this store; "
@@ -62,9 +63,9 @@ internal static partial class StoreFolders
             string[] entries = [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
             if (entries.Contains(Own))
                 _ = Directory.GetFileSystemEntries(Path.Combine(folder, Own));
-            else if (folder != importedVolume && MinioVolume.IsIn(folder))
-                throw new StartupException(AdviceForMinio(folder, importedVolume));
-            else if (folder != importedVolume && !allowsOtherFiles)
+            else if (!isImported && MinioVolume.IsIn(folder))
+                throw new StartupException(MinioAdvice.For(folder, minioDrives));
+            else if (!isImported && !allowsOtherFiles)
                 RequireUnused(folder, [.. entries.Except(BucketsIn(folder)).Order(StringComparer.Ordinal)]);
         }
         catch (UnauthorizedAccessException)
@@ -78,13 +79,6 @@ internal static partial class StoreFolders
         ? $"user {Environment.UserName} has no permission to use {folder}; give that user full control of the directory"
         : $"user {UserId()} has no permission to use {folder}; run 'chown -R {UserId()} {folder}' as root, "
             + "or run s3d as the owner of the directory (in a container: the image with the tag 'root')");
-
-    // The format decides first, so that the advice is never an import that would be refused.
-    private static string AdviceForMinio(string folder, string? importedVolume) => new MinioVolume(folder).WhyNotImportable()
-        ?? $"{folder} contains MinIO data, which s3d has not touched; " + (importedVolume is null
-            ? $"to import it, stop MinIO and run 's3d server' with {MinioImportStart.Flag} {folder} or "
-                + $"{MinioImportStart.Variable}={folder}, or else {MinioVolumeException.MigrateOnline}"
-            : $"the import takes only {importedVolume}, so omit this directory, and use 's3d admin migrate' for it");
 
     private static void RequireUnused(string folder, string[] entries)
     {

@@ -45,7 +45,12 @@ internal static class StoreInput
 
     /// <summary>The note from which the definition is derived again if all member files are lost.</summary>
     public static StoreNote NoteOf(ClusterDefinition definition)
-        => StoreNote.For(definition.Members[0].Disks.Count, definition.Region);
+    {
+        var usual = StoreNote.For(definition.Members[0].Disks.Count, definition.Region);
+        return definition.IsSchemeChosen && definition.Data + definition.Parity <= usual.Disks
+            ? usual with { Data = definition.Data, Parity = definition.Parity }
+            : usual;
+    }
 
     /// <summary>Refuses the start of a sole member that lacks more than it can rebuild.</summary>
     /// <exception cref="StartupException">It lacks its metadata, or too many disks.</exception>

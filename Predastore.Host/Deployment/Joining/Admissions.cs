@@ -68,7 +68,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
     {
         var store = new DefinitionStore(node.Store, member);
         await store.RefreshAsync(cancel);
-        if (await VolumeImport.IsUnfinishedAsync(node.Store, cancel))
+        if (await VolumeImport.BlocksJoinsAsync(node.Store, cancel))
             throw new StartupException(
                 "it is still importing a MinIO volume; join once 's3d admin migrate status' shows the end");
         bool needsLevel = applicant is not { Ports: null, MetadataDirectory: null, Layouts: null };

@@ -73,6 +73,10 @@ internal sealed record PeerRequest(Applicant? Applicant = null, ClusterDefinitio
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AsksSettings { get; init; }
+
+    /// <summary>A request for MinIO's drives, to a host that is waiting to form a cluster on them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public byte[]? Drives { get; init; }
 }
 
 /// <summary>The outcome of a request.</summary>
@@ -89,6 +93,9 @@ internal sealed record PeerResponse(
 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public NodeSettingsState? Settings { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public byte[]? Drives { get; init; }
 
     /// <summary>The transport that the node depends on at present; auto if it can do with either.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -22,9 +22,6 @@ internal static class MemberLoop
     {
         // Planning starts threads too, before the disks are known.
         VirtualMemory.Require(disks: 0);
-
-        // A terminal that is closed takes no more lines, and the stop goes on all the same.
-        context = context with { Out = new LastingWriter(context.Out), Error = new LastingWriter(context.Error) };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel, context.Stop);
         using var signals = new StopSignals(
             stop, reload: () => context.Out.WriteLine("SIGHUP is ignored, because a node reloads its files automatically"));

@@ -30,6 +30,8 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Peer
         ? !member.Definition.IsForming && HasDefinition
         : !(run.IsNewStore && member.IsProvisional && HasDefinition));
 
+    public IReadOnlyList<string> SavedKeys => member.Definition.SavedKeys;
+
     private bool HasDefinition => _node is not null && Store.IsAvailable;
 
     public IDefinedCluster? Defined => HasDefinition

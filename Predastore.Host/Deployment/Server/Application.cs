@@ -101,7 +101,15 @@ internal sealed class Application(
             Places = found.All.Where(one => one is { Disk: null, AllowsUnmounted: false, Place: not null })
                 .ToDictionary(one => one.Path, one => one.Place!),
         };
-        await new Enrollment(settings, shared, flags, contacts, self, context)
-            .RunAsync(address.BindFor(host), attempt.Cancel);
+        try
+        {
+            await new Enrollment(settings, shared, flags, contacts, self, context)
+                .RunAsync(address.BindFor(host), attempt.Cancel);
+        }
+        catch (StartupException) when (settings.TakesOver)
+        {
+            directories.Unenroll();
+            throw;
+        }
     }
 }

@@ -19,7 +19,12 @@ internal sealed class Enrollment(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), Patience = TimeSpan.FromHours(1);
     private static readonly TimeSpan AdviceAfter = TimeSpan.FromSeconds(5);
 
+    // The other hosts ask twice a second, and so hear of a refusal before the founder exits.
+    private static readonly TimeSpan RefusalTime = TimeSpan.FromSeconds(2);
+
     private readonly HashSet<string> _printed = [];
+    private readonly TakeoverFormation? _takeover = settings.TakesOver ? new(MinioImportStart.OptionsOf(settings)!) : null;
+    private volatile string? _refusal;
 
     public ClusterAuthority? Authority => null;
 
@@ -34,7 +39,7 @@ internal sealed class Enrollment(
         {
             PeerResponse[] responses = await Task.WhenAll(
                 others.Select(host => client.AskAsync(host, new PeerRequest(self), cancel)));
-            if (TryFinish(responses))
+            if (await TryFinishAsync(responses, client, others, cancel))
                 return;
             (string Host, PeerResponse Response)[] problems =
                 [.. others.Select(peer => peer.Host).Zip(responses).Where(one => one.Second.Problem is not null)];
@@ -54,8 +59,13 @@ internal sealed class Enrollment(
 
     public (Scram? Credential, string Refusal) CredentialOf(string user) => contacts.CredentialOf(user);
 
-    public Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel) => Task.FromResult(
-        WhyNotFound(request.Applicant) is { } problem ? new PeerResponse(problem) : new PeerResponse(Empty: self));
+    public Task<PeerResponse> RespondAsync(string user, PeerRequest request, CancellationToken cancel)
+    {
+        if (request.Drives is { } drives && _takeover is not null && flags is { List: not null, Token: null })
+            return _takeover.RespondAsync(drives, cancel);
+        return Task.FromResult(_refusal is { } refusal ? new PeerResponse(refusal, IsFinal: true)
+            : WhyNotFound(request.Applicant) is { } problem ? new PeerResponse(problem) : new PeerResponse(Empty: self));
+    }
 
     private void Store(MemberState state, ClusterSecrets secrets, byte[] masterKeys)
         => new MemberDirectories(settings.AllDirectories)
@@ -73,7 +83,8 @@ internal sealed class Enrollment(
         _ => null,
     };
 
-    private bool TryFinish(PeerResponse[] responses)
+    private async Task<bool> TryFinishAsync(
+        PeerResponse[] responses, PeerClient client, HostPort[] others, CancellationToken cancel)
     {
         if (responses.Select(response => response.Welcome).FirstOrDefault(one => one is not null) is { } welcome)
         {
@@ -87,12 +98,34 @@ internal sealed class Enrollment(
         Applicant[] empty = [self, .. responses.Select(response => response.Empty).OfType<Applicant>()];
         if (!empty.Select(applicant => applicant.Host).SequenceEqual(self.Hosts))
             return false;
+        string region = settings.Region ?? StoreNote.DefaultRegion;
+        ClusterDefinition definition = AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared);
+        if (_takeover is not null)
+            definition = await CheckDrivesAsync(_takeover, definition, client, others, cancel);
         var keys = new StoreKeys(StorePaths.OwnOf(settings.AllDirectories[0]));
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         NodeFiles.CheckMasterKeys(files);
-        string region = settings.Region ?? StoreNote.DefaultRegion;
-        ClusterDefinition definition = AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared);
         Store(new MemberState(1, definition), ClusterSecrets.Create(), MemberKeys.Read(files));
         return true;
+    }
+
+    private async Task<ClusterDefinition> CheckDrivesAsync(
+        TakeoverFormation takeover, ClusterDefinition definition, PeerClient client, HostPort[] others, CancellationToken cancel)
+    {
+        try
+        {
+            definition = await takeover.CheckAsync(definition, client, others, cancel);
+        }
+        catch (StartupException refusal)
+        {
+            _refusal = refusal.Message;
+            await Task.Delay(RefusalTime, context.Time, cancel);
+            throw;
+        }
+
+        if (definition.IsSchemeChosen)
+            await context.Error.WriteLineAsync(
+                $"s3d: {TakeoverLayout.Explain(new(definition.Data, definition.Parity, 0))}", cancel);
+        return definition;
     }
 }

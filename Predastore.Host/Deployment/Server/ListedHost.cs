@@ -11,11 +11,13 @@ internal sealed class ListedHost(ClusterFlags flags, CommandContext context, Sta
     // The name of a new container may take a moment to resolve.
     private static readonly TimeSpan NamePatience = TimeSpan.FromSeconds(60), NamePause = TimeSpan.FromSeconds(1);
 
+    public static string NotListed(HostList list) => $"none of the hosts {string.Join(' ', list.Hosts)} is this machine; correct "
+        + "the list, or name this host with --advertise";
+
     // A member whose address has changed is no longer in the list. It finds its directories by their member files.
     public async Task<IReadOnlyList<string>> DirectoriesAsync(HostList list, OwnAddress address, CancellationToken cancel)
     {
-        string problem = $"none of the hosts {string.Join(' ', list.Hosts)} is this machine; correct the list, or name "
-            + "this host with --advertise";
+        string problem = NotListed(list);
         for (long started = context.Time.GetTimestamp(); ; await Task.Delay(NamePause, context.Time, cancel))
         {
             if (await address.FindNamedAsync(cancel) is { } host && list.Directories.Contains(host))

@@ -1,66 +1,120 @@
 using Predastore.Host.Config;
-using Predastore.Host.Deployment.Definition;
-using Predastore.Host.Deployment.Directories;
 using Predastore.Http.Migration.Volume;
 using Predastore.Http.Minio.Volume;
-using Predastore.Shards.Disk;
 
 namespace Predastore.Host.Deployment.Server;
 
-/// <summary>Reads <c>--import-minio</c>, and checks the volume before a new store writes its first file.</summary>
+/// <summary>
+/// Reads <c>--import-minio</c> and MinIO's variables, and checks the drives before a new store writes its first file.
+/// </summary>
 internal static class MinioImportStart
 {
     public const string Flag = "--import-minio", Variable = "S3D_IMPORT_MINIO";
 
-    /// <summary>The absolute path of the volume.</summary>
-    public static string DirectoryOf(Given given) => given.Text is ""
-        ? throw new StartupException($"{Flag} is empty; specify the data directory of MinIO", ExitCode.Usage)
-        : Path.TrimEndingDirectorySeparator(Path.GetFullPath(given.Text));
+    /// <summary>The value of the setting if the flag has none, so that the data directories are MinIO's drives.</summary>
+    public const string Takeover = "on";
 
-    /// <summary>Null if the server has nothing to do with a MinIO volume.</summary>
-    /// <exception cref="StartupException">The volume cannot be imported into these directories.</exception>
-    public static VolumeImportOptions? Prepare(
-        ServerSettings settings, ClusterDefinition definition, bool isNewStore, TextWriter output, CancellationToken cancel)
+    private const string StorageClass = "MINIO_STORAGE_CLASS_STANDARD";
+
+    private static readonly string[] KeyServers = ["MINIO_KMS_KES_ENDPOINT", "MINIO_KMS_SERVER"];
+
+    /// <summary><see cref="Takeover"/>, or the absolute path of a single drive.</summary>
+    public static string ValueOf(Given given) => given.Text switch
     {
-        // Other hosts cannot read a MinIO volume, so none is admitted before its import has ended.
-        if (definition.Members is not [var only])
-            return null;
-        var note = new StoreNote(only.Disks.Count, definition.Data, definition.Parity, definition.Region);
-        if (settings.MinioDirectory is not { } directory)
-            return settings.Folders.FirstOrDefault(MinioVolume.IsIn) is { } shared ? new(new MinioVolume(shared), null) : null;
-        string below = directory + Path.DirectorySeparatorChar;
-        if (settings.Folders.FirstOrDefault(folder => folder.StartsWith(below, StringComparison.Ordinal)) is { } inner)
+        "" => throw new StartupException($"{Flag} is empty; specify the data directory of MinIO", ExitCode.Usage),
+        Takeover when !MinioVolume.IsIn(Takeover) => Takeover,
+        _ => Path.TrimEndingDirectorySeparator(Path.GetFullPath(given.Text)),
+    };
+
+    /// <summary>
+    /// A unit file puts its options before the directories, so the flag takes the first of them for its value. That is given back
+    /// if it cannot be a single drive beside other directories.
+    /// </summary>
+    public static (string[] Directories, Given? Flag) Untangle(string[] directories, Given? flag, bool hasVolumesVariable)
+    {
+        if (flag is not { Text: not (Takeover or "") and var word })
+            return (directories, flag);
+        bool isList = word.Contains("://", StringComparison.Ordinal)
+            || (word.Contains("...", StringComparison.Ordinal) && !Path.Exists(word));
+        return isList || (directories is [] && !hasVolumesVariable)
+            ? ([word, .. directories], new Given(flag.Source, Takeover))
+            : (directories, flag);
+    }
+
+    /// <summary>MinIO's variables that only an import uses.</summary>
+    /// <exception cref="StartupException">One of them is invalid, or names a key server.</exception>
+    public static (MinioKms Kms, int? Parity) ReadVariables(ServerVariables variables, Func<string, string?> environment)
+    {
+        if (FindKeyServer(variables) is { } refusal)
+            throw new StartupException($"{Flag}: {refusal}");
+        _ = variables.Find(MinioKms.Variable, $"{MinioKms.Variable}_FILE");
+
+        // MinIO's image names this file, whether or not it exists.
+        string? text = RootKey.Read(MinioKms.Variable, name =>
+            environment(name) is "kms_master_key" && !File.Exists("/run/secrets/kms_master_key") ? null : environment(name));
+        MinioKms kms = text is null ? MinioKms.None : MinioKms.TryParse(text) ?? throw new StartupException(
+            $"{MinioKms.Variable} is not a name, a colon and 32 bytes in Base64; use the value that MinIO had", ExitCode.Usage);
+        return (kms, variables.Find(StorageClass) is not { } given ? null
+            : MinioShape.ParseParity(given.Text) ?? throw given.Wrong("write it like EC:4, as MinIO had it"));
+    }
+
+    /// <summary>Says why the drives cannot be imported if the variables name a key server; null if they name none.</summary>
+    public static string? FindKeyServer(ServerVariables variables) => variables.Find(KeyServers) is { } server
+        ? $"{server.Source} is set, and the keys of KES and other key servers cannot be used; "
+            + MinioVolumeException.MigrateOnline
+        : null;
+
+    /// <summary>Null unless the import would make the drives enough to decrypt what MinIO's key has protected.</summary>
+    public static string? WarningOf(ServerSettings settings)
+        => settings is { MinioDrives: [_, ..], MinioVariables.Kms.Name.Length: > 0, MasterKeyFiles: [] }
+            ? $"the store keeps {MinioKms.Variable} under its master key, which is on the same drives, so whoever has the drives "
+                + "can decrypt MinIO's files too; to prevent that, add --encryption-key-file"
+            : null;
+
+    /// <summary>Null if the server has nothing to do with MinIO's drives.</summary>
+    /// <exception cref="StartupException">A data directory would be inside the drive.</exception>
+    public static VolumeImportOptions? OptionsOf(ServerSettings settings)
+    {
+        if (settings.MinioDirectory is { } directory && settings.Folders.FirstOrDefault(
+            folder => folder.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal)) is { } inner)
         {
             throw new StartupException(
                 $"{inner} would be a bucket of MinIO; specify {directory} itself, or a directory outside of it", ExitCode.Usage);
         }
 
-        var volume = new MinioVolume(directory);
-        VolumeSurvey? passed = null;
+        if (settings.MinioDrives is [])
+            return settings.Folders.Where(MinioVolume.IsIn).ToArray() is [_, ..] shared
+                ? new(shared, VolumeImportMode.Idle)
+                : null;
+        return new(settings.MinioDrives, settings.TakesOver ? VolumeImportMode.Takeover : VolumeImportMode.Volume)
+        {
+            Kms = settings.MinioVariables.Kms,
+            Parity = settings.MinioVariables.Parity,
+            BytesPerSecond = settings.Values.Of(ServerSetting.ImportLimit),
+        };
+    }
+
+    /// <summary>Checks the drives for a new single server. Returns MinIO's erasure coding if the store must adopt it.</summary>
+    /// <exception cref="StartupException">They cannot be imported.</exception>
+    public static async Task<ClusterLayout?> CheckAsync(ServerSettings settings, CancellationToken cancel)
+    {
+        if (OptionsOf(settings) is not { Mode: not VolumeImportMode.Idle } options)
+            return null;
+        MinioFacts facts = await GuardAsync(() => options.InspectAsync([], readsUsers: true, cancel));
+        int disks = settings.Folders.Count;
+        return settings.TakesOver ? TakeoverLayout.Adopt(ClusterLayout.For(1, disks), facts, disks) : null;
+    }
+
+    /// <exception cref="StartupException">The check has refused the drives.</exception>
+    public static async Task<T> GuardAsync<T>(Func<Task<T>> check)
+    {
         try
         {
-            // For an existing store, only its metadata knows whether the import has begun.
-            if (isNewStore)
-                Check(cancel);
-            return new VolumeImportOptions(volume, Check);
+            return await check();
         }
         catch (MinioVolumeException error)
         {
             throw new StartupException($"{Flag}: {error.Message}");
-        }
-
-        VolumeSurvey Check(CancellationToken stop)
-        {
-            if (passed is not null)
-                return passed;
-            if (MinioVolume.IsIn(directory))
-                output.WriteLine($"checking the metadata of all objects in {directory}");
-            var survey = VolumeSurvey.Take(volume, stop);
-            survey.RequireImportable();
-            long bytes = ImportSpace.BytesPerDisk(note, survey.Bytes, survey.SmallBytes, survey.Versions);
-            ImportSpace.Require(
-                settings.Folders, bytes, new SpaceLedger(new FileDisk(), settings.Values.Of(NodeSetting.DiskReserve)).Measure);
-            return passed = survey;
         }
     }
 }

@@ -16,8 +16,10 @@ internal static class ServerCheck
     /// <param name="flags">Those of them that are about a cluster.</param>
     /// <param name="listsSettings">True to print each setting with its source.</param>
     /// <param name="context">The terminal.</param>
+    /// <param name="cancel">Ends the survey of MinIO's drives.</param>
     /// <exception cref="StartupException">A server could not work with these settings.</exception>
-    public static ExitCode Run(ServerSettings settings, ClusterFlags flags, bool listsSettings, CommandContext context)
+    public static async Task<ExitCode> RunAsync(
+        ServerSettings settings, ClusterFlags flags, bool listsSettings, CommandContext context, CancellationToken cancel)
     {
         if (flags.NamesCluster)
             _ = PeerContacts.ReadSecret(context.Environment, settings.Root);
@@ -39,6 +41,8 @@ internal static class ServerCheck
             context.Error.WriteLine($"s3d: warning: {warning}");
         if (listsSettings)
             List(settings, flags, host, flags.NamesCluster ? values : HostSettings.WithoutGrace(values), context.Out);
+        if (await TakeoverCheck.FindImportAsync(settings, flags, cancel) is { } own)
+            await TakeoverCheck.RunAsync(own, flags, context, cancel);
         context.Out.WriteLine("The settings are valid.");
         return ExitCode.Ok;
     }

@@ -71,11 +71,22 @@ internal static class ServerSetting
         Help = "The region of a new store.",
     };
 
-    public static readonly SettingRow<string?> ImportMinio = new(Group, new("directory", MinioImportStart.DirectoryOf))
+    public static readonly SettingRow<string?> ImportMinio = new(
+        Group, new("on, or a directory", MinioImportStart.ValueOf) { Flag = FlagKind.OnOrText })
     {
         Flag = $"{MinioImportStart.Flag} DIR",
         Variables = [MinioImportStart.Variable],
-        Help = "Import the data directory of a stopped single-drive MinIO, and serve meanwhile. It may be the server's own.",
+        Help = "Without a value: take over the drives of a stopped MinIO, which are the data directories. With a directory: "
+            + "import that single drive, which may be the server's own.",
+    };
+
+    public static readonly SettingRow<long> ImportLimit = new(
+        Group, new("size, or none", given => RateText.Parse(given.Text) ?? throw given.Wrong($"write {RateText.Expected}")))
+    {
+        Flag = "--import-bytes-per-second SIZE",
+        Variables = ["S3D_IMPORT_BYTES_PER_SECOND"],
+        DefaultText = "none",
+        Help = "The bandwidth limit with which an import from MinIO begins. Later, change it with 's3d admin migrate limit'.",
     };
 
     public static readonly SettingRow<bool> AllowsOtherFiles = new(Group, Switch)

@@ -4,6 +4,7 @@ using Predastore.Host.Plans;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Ldap;
 using Predastore.Http.Minio.Mc;
+using Predastore.Http.Minio.Volume;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -54,8 +55,17 @@ internal sealed record ServerSettings(
     /// <summary>Null if nobody has named one.</summary>
     public string? Region => Values.Of(ServerSetting.Region);
 
-    /// <summary>The MinIO volume to import; null for none.</summary>
-    public string? MinioDirectory => Values.Of(ServerSetting.ImportMinio);
+    /// <summary>The single MinIO drive that the flag names; null for none.</summary>
+    public string? MinioDirectory => TakesOver ? null : Values.Of(ServerSetting.ImportMinio);
+
+    /// <summary>True if the data directories are the drives of a MinIO.</summary>
+    public bool TakesOver => Values.Of(ServerSetting.ImportMinio) == MinioImportStart.Takeover;
+
+    /// <summary>The directories to import.</summary>
+    public IReadOnlyList<string> MinioDrives => TakesOver ? Folders : MinioDirectory is { } only ? [only] : [];
+
+    /// <summary>What an import takes from MinIO's variables.</summary>
+    public (MinioKms Kms, int? Parity) MinioVariables { get; init; } = (MinioKms.None, null);
 
     public string? SettingsFile => Values.Of(ServerSetting.Config) ?? Values.Of(ServerSetting.LocalConfig);
 
@@ -77,13 +87,17 @@ internal sealed record ServerSettings(
         Dictionary<SettingRow, Given?> inOpts = new SettingRow[]
         { ServerSetting.Address, ServerSetting.ConsoleAddress, ServerSetting.CertsDirectory }
             .ToDictionary(row => row, row => opts.Take(row.FlagNames));
+        (directories, Given? import) = MinioImportStart.Untangle(
+            directories, flagOf(ServerSetting.ImportMinio), variables.Find(ServerSetting.Volumes.Variables) is not null);
         SettingValues values = Complete(
-            SettingValues.Read(
-                ServerSetting.All, row => flagOf(row) ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
+            SettingValues.Read(ServerSetting.All, row => (row == ServerSetting.ImportMinio ? import : flagOf(row))
+                ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
             variables);
         if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
             throw new StartupException("give either --config or --local-config", ExitCode.Usage);
         List<string> warnings = [.. notes];
+        if (values.SourceOf(ServerSetting.ImportLimit) is { } limit && !values.Has(ServerSetting.ImportMinio))
+            warnings.Add($"{limit.Source} has no effect without {MinioImportStart.Flag}; remove it");
         string[] words = directories is [] ? VolumesOf(values, context, warnings) : directories;
         bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
         if (values.SourceOf(ServerSetting.Browser) is { Switch: null } browser)
@@ -100,6 +114,9 @@ internal sealed record ServerSettings(
                 ? []
                 : Array.ConvertAll(values.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath),
             EventTargets = variables.EventTargets(warnings),
+            MinioVariables = values.Has(ServerSetting.ImportMinio)
+                ? MinioImportStart.ReadVariables(variables, context.Environment)
+                : (MinioKms.None, null),
             Warnings = [],
         };
         settings.RequireOwnPorts(metrics: null);

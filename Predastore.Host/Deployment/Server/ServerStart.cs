@@ -48,6 +48,7 @@ internal sealed class ServerStart(
     private async Task<Membership[]> PlanNodeAsync(ServerSettings settings, StartAttempt attempt)
     {
         // 1. Read the directories. A host that is no member yet joins its cluster, or is a single server.
+        await MinioAdvice.RefuseUnimportableAsync(settings, context, attempt.Cancel);
         HostDirectories found = await FindAsync(settings, attempt.Cancel);
         if (_last is not null && found.IsNew && flags.Contacts is [])
             throw new StartupException("the directories of this node are empty or unreadable now; mount its disks");
@@ -61,6 +62,15 @@ internal sealed class ServerStart(
             found = await FindAsync(settings, attempt.Cancel);
         MemberState? saved = _last is ({ IsProvisional: false } last, _) ? last.State : found.State;
         MemberState state = saved ?? StoreInput.StateOf(found, settings.Region);
+        VolumeImportOptions? import = MinioImportStart.OptionsOf(settings);
+
+        // For an existing store, only its metadata knows whether an import has begun.
+        if (found.IsNew && isAlone && await MinioImportStart.CheckAsync(settings, attempt.Cancel) is { } adopted)
+        {
+            state = state with { Definition = state.Definition.WithChosenScheme(adopted) };
+            await context.Error.WriteLineAsync($"s3d: {TakeoverLayout.Explain(adopted)}", attempt.Cancel);
+        }
+
         settings = settings with { Values = NamedSettings.WithNewDisks(settings.Values, () => DisksOf(state)) };
 
         // 2. Decide how to use each directory, and check what can refuse a new store.
@@ -71,8 +81,6 @@ internal sealed class ServerStart(
             await host.CheckAsync(SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
         if (state.Definition.IsAlone && !isAlone)
             state = await application.OpenPortsAsync(state, attempt.Cancel);
-        VolumeImportOptions? import = MinioImportStart.Prepare(
-            settings, state.Definition, found.IsNew, context.Out, attempt.Cancel);
 
         // 3. Put the metadata and the keys in place.
         if (storage.NeedsMove)
@@ -162,7 +170,7 @@ internal sealed class ServerStart(
     private async Task<HostDirectories> FindAsync(ServerSettings settings, CancellationToken cancel)
     {
         var found = HostDirectories.Read(
-            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDirectory,
+            settings.Folders, settings.Disks.MetadataDirectory, settings.MinioDrives,
             settings.Values.Of(ServerSetting.AllowsOtherFiles), probes: settings.AllDirectories.Count > 1);
         if (found.IsNew && settings.Values.Has(NodeSetting.NewDisks))
             found = found with { Data = [.. found.Data.Select(one => one with { AllowsUnmounted = true })] };

@@ -22,6 +22,8 @@ internal static class ServerWarnings
                 : $"the cluster keeps its region {definition.Region}";
         }
 
+        if (MinioImportStart.WarningOf(settings) is { } exposed)
+            yield return exposed;
         if (definition.IsAlone)
         {
             if (plan.Settings.Has(NodeSetting.Transport))
@@ -30,7 +32,11 @@ internal static class ServerWarnings
         }
 
         if (settings.MinioDirectory is not null && definition.Members.Count > 1)
-            yield return $"a cluster imports no MinIO volume; remove {MinioImportStart.Flag} or {MinioImportStart.Variable}";
+        {
+            yield return "a cluster begins no import of a single MinIO drive; unless one is running, remove "
+                + $"{MinioImportStart.Flag} or {MinioImportStart.Variable}";
+        }
+
         if (settings is { SettingsFile: not null, AreSettingsLocal: false })
             yield return "--config counts only when this host founds a cluster; use 's3d admin settings' from now on";
         if (definition is { SavedKeys: [], Import: null })

@@ -65,14 +65,25 @@ internal sealed class RecoveryAdmin(IObjectStore store, TimeProvider time, param
             return status;
         Command release = SafetyHolds.Release(SafetyHolds.JobsName);
         RequireLevel(release);
-        if (status.PausedMigrations.Count > 0 && !request.Migrations)
+
+        // After a consent, a migration no longer follows its source.
+        MigrationRow[] reclaimed = await store.PagesAsync(new Query { ListMoves = new ListMoves { Running = true } }, cancel)
+            .SelectMany(page => page.Moves.Moves).Where(migration => migration.Reclaim is not null).ToArrayAsync(cancel);
+        if (status.PausedMigrations.Except(reclaimed.Select(one => one.Bucket)).ToArray() is [_, ..] following
+            && !request.Migrations)
         {
             throw new AdminException(
                 AdminFault.Refused,
                 "Nothing was resumed, because these buckets have an unfinished migration, which deletes what its source no "
-                + $"longer has: {string.Join(", ", status.PausedMigrations.Take(NamesMax))}. If the source was emptied, "
-                + "keep the objects with 's3d admin migrate cancel'. If it is still complete, add --migrations.");
+                + $"longer has: {string.Join(", ", following.Take(NamesMax))}. If the source was emptied, keep the objects "
+                + "with 's3d admin migrate cancel'. If it is complete, or is the drives of --import-minio, add --migrations.");
         }
+
+        // This may be a second copy of a store, which must not delete in MinIO on the consent of the first.
+        foreach (MigrationRow migration in reclaimed.Where(
+            one => one is { Move.Phase: MigrationPhase.CutOver, Reclaim.Consent: not null }))
+            await ChangeAsync(
+                new Command { ChangeMove = new ChangeMove { Bucket = migration.Bucket, StopReclaim = true } }, cancel);
 
         // The hold ends last, so that a command that was interrupted can be repeated.
         foreach (Func<CancellationToken, Task> resume in resumeOthers)

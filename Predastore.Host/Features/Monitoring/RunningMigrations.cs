@@ -1,5 +1,7 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
 using Predastore.Actors.Problems;
+using Predastore.Http.Migration.Volume;
 
 namespace Predastore.Host.Features.Monitoring;
 
@@ -24,12 +26,30 @@ internal static class RunningMigrations
         return moves;
     }
 
-    /// <summary>One for each source that cannot be used.</summary>
-    public static IEnumerable<Problem> Problems(Func<Query, QueryResult?> ask)
-        => from moves in ByRemote(ask)
-           where moves.Value.Exists(move => move.Error.Length > 0)
-           let command = $"s3d admin migrate status --remote {moves.Key}"
-           let message = $"The migration source {moves.Key} is unavailable, so its migration is stalled and requests that need "
-               + $"it get 503: run '{command}'."
-           select ProblemKinds.MigrationStalled.Of($"remote {moves.Key}", message) with { Command = command };
+    /// <summary>One for each source that cannot be used or deleted, and one if the rest does not fit.</summary>
+    public static IEnumerable<Problem> Problems(Func<Query, QueryResult?> ask, SpacePlan? plan)
+    {
+        Dictionary<string, List<MigrationRow>> all = ByRemote(ask);
+        foreach ((string remote, List<MigrationRow> moves) in all)
+        {
+            string command = $"s3d admin migrate status --remote {remote}";
+            string? message = moves.Exists(move => move.Error.Length > 0)
+                ? $"The migration source {remote} is unavailable, so its migration is stalled and requests that need it get 503"
+                : moves.Exists(move => move is { Move.Phase: MigrationPhase.CutOver, Reclaim.Waits.Length: > 0 })
+                ? $"Migrated keys cannot be deleted at the source {remote} now"
+                : null;
+            if (message is not null)
+                yield return ProblemKinds.MigrationStalled.Of($"remote {remote}", $"{message}: run '{command}'.") with
+                {
+                    Command = command
+                };
+        }
+
+        // A takeover is expected not to fit until its consent.
+        MigrationRow[] running = [.. all.Values.SelectMany(moves => moves).Where(move => move.RemoteVersions > 0)];
+        bool isIntended =
+            running.All(move => move.Reclaim?.Consent is not null || move is { Move.Remote: VolumeImport.Remote, Finish: false });
+        if (running.Length > 0 && plan?.Describe(isIntended) is { } tooLarge)
+            yield return ProblemKinds.MigrationTooLarge.Of("migrations", tooLarge);
+    }
 }

@@ -72,9 +72,29 @@ public static class MigrationActions
             Remote,
             Buckets,
             new("--drop-unreadable", "Skip the versions that cannot be read from the source."),
-            new("--accept-mismatches", "Finish even if the verification reports mismatches."),
+            new("--accept-mismatches", "Finish even if the verification reports mismatches, or reclaim has kept keys."),
         ],
         Examples = ["migrate finish --remote old --wait"],
+    };
+
+    public static readonly AdminContract<MigrationReclaim, MigrationStatus> Reclaim = new(
+        "move/reclaim", AdminEffect.Converges, MigrationJson.Default.MigrationReclaim, MigrationJson.Default.MigrationStatus,
+        "Delete each key in MinIO once it is migrated and verified, and then finish. There is no way back for these buckets.")
+    {
+        Needs = ["admin:Migrate", "admin:DeleteMigrationSource"],
+        UnderLock = LockRule.Allowed,
+        MayChangeNothing = true,
+        Flags =
+        [
+            new("--remote NAME", "The source. Default: the drives that --import-minio has taken over."),
+            new("--bucket NAME...", "The buckets.", "buckets"),
+            new("--all", "All buckets of the source whose migration is running."),
+            new("--keep-unreadable", "Begin although some versions cannot be read. Their keys stay in MinIO."),
+            new("--accept-minio-start", "Continue although MinIO has run on its drives. Keys that it has changed stay there."),
+            new("--dry-run", "Only check whether the buckets can be reclaimed."),
+            new("--stop", "Stop deleting in MinIO, until the command is run again. What has been deleted stays deleted."),
+        ],
+        Examples = ["migrate reclaim --bucket photos", "migrate reclaim --remote old --all --yes"],
     };
 
     public static readonly AdminContract<MigrationCancel, MigrationStatus> Cancel = new(
@@ -113,7 +133,7 @@ public static class MigrationActions
         Examples = ["migrate report --remote old"],
     };
 
-    internal static AdminContract[] All => [Start, Status, Limit, Keys, Cut, Finish, Cancel, Slashes, Report];
+    internal static AdminContract[] All => [Start, Status, Limit, Keys, Cut, Finish, Reclaim, Cancel, Slashes, Report];
 
     private static AdminFlag Remote => new("--remote NAME", "The source, as registered with 'remote set'.") { IsRequired = true };
 
@@ -142,6 +162,7 @@ public static class MigrationActions
 [JsonSerializable(typeof(KeysFound))]
 [JsonSerializable(typeof(MigrationCutover))]
 [JsonSerializable(typeof(MigrationFinish))]
+[JsonSerializable(typeof(MigrationReclaim))]
 [JsonSerializable(typeof(MigrationCancel))]
 [JsonSerializable(typeof(MigrationStatus))]
 [JsonSerializable(typeof(SlashChange))]

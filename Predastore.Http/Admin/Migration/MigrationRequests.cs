@@ -53,6 +53,30 @@ public sealed record MigrationFinish(string? Remote = null, IReadOnlyList<string
     public bool AcceptMismatches { get; init; }
 }
 
+/// <summary>Selects the buckets whose keys are deleted at the source.</summary>
+/// <param name="Remote">Default: the drives that <c>--import-minio</c> has taken over.</param>
+/// <param name="Buckets">Required, unless <see cref="All"/> is true.</param>
+public sealed record MigrationReclaim(string? Remote = null, IReadOnlyList<string>? Buckets = null)
+{
+    /// <summary>The last warning of a dry run.</summary>
+    public const string DryRunNotice = "These buckets can be reclaimed. This was a dry run, so nothing is deleted.";
+
+    /// <summary>True for all buckets of the source whose migration is running.</summary>
+    public bool All { get; init; }
+
+    /// <summary>True to begin although some versions cannot be read. Their keys stay at the source.</summary>
+    public bool KeepUnreadable { get; init; }
+
+    /// <summary>True to continue although MinIO has run on its drives.</summary>
+    public bool AcceptMinioStart { get; init; }
+
+    /// <summary>True to only check whether the buckets can be reclaimed.</summary>
+    public bool DryRun { get; init; }
+
+    /// <summary>True to stop deleting at the source.</summary>
+    public bool Stop { get; init; }
+}
+
 /// <summary>Selects the migrations to cancel.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>
 /// <param name="Force">True to cancel even after the cutover, when clients rely on the versions that are removed.</param>

@@ -20,7 +20,47 @@ public sealed record RefusedBucket(string Bucket, string Reason);
 /// <summary>Migrations, sorted by bucket name.</summary>
 /// <param name="SecondsLeft">Estimated time until all data is copied, at the rate of the last minutes; null if unknown.</param>
 /// <param name="Warnings">Problems that the action found.</param>
-public sealed record MigrationStatus(IReadOnlyList<MigratedBucket> Buckets, long? SecondsLeft, IReadOnlyList<string> Warnings);
+public sealed record MigrationStatus(IReadOnlyList<MigratedBucket> Buckets, long? SecondsLeft, IReadOnlyList<string> Warnings)
+{
+    /// <summary>The space plan of all running migrations; null if none is running, or the size of the disks is unknown.</summary>
+    public MigrationSpace? Space { get; init; }
+
+    /// <summary>The drives that <c>--import-minio</c> has taken over; null unless a running migration reads them.</summary>
+    public MinioDriveStatus? Drives { get; init; }
+}
+
+/// <summary>Whether the rest of the migrations fits. Sizes are bytes of objects, before parity.</summary>
+/// <param name="Needed">What is left to copy. Compression can make it smaller.</param>
+/// <param name="Room">What fits before the disks are low on space.</param>
+/// <param name="Fits">True if the rest fits without deleting anything at the source.</param>
+/// <param name="FitsWithReclaim">True if it fits when <c>move/reclaim</c> frees the space that other programs use on the
+/// disks.</param>
+/// <param name="Problem">Why the copy pauses, and what to do; null if it can run to its end.</param>
+public sealed record MigrationSpace(long Needed, long Room, bool Fits, bool FitsWithReclaim, string? Problem);
+
+/// <summary>The redundancy of the data that is still in MinIO's format. Nothing heals it.</summary>
+/// <param name="Drives">The drives that MinIO had.</param>
+/// <param name="Offline">Those that cannot be read, or that MinIO was still healing.</param>
+/// <param name="DataShards">Of MinIO's standard storage class, in its weakest erasure set.</param>
+/// <param name="ParityShards">Of the same set.</param>
+/// <param name="Spare">How many more drives that set can lose. Below 0, its objects cannot be read.</param>
+public sealed record MinioDriveStatus(int Drives, int Offline, int DataShards, int ParityShards, int Spare);
+
+/// <summary>The deletion of a bucket's keys at the source.</summary>
+/// <param name="Since">The time of the first consent. From then on the source is incomplete.</param>
+/// <param name="Keys">Keys that have been deleted at the source.</param>
+/// <param name="Bytes">The size of their versions.</param>
+public sealed record ReclaimStatus(DateTimeOffset Since, long Keys, long Bytes)
+{
+    /// <summary>True if an administrator has stopped the deletion.</summary>
+    public bool Stopped { get; init; }
+
+    /// <summary>Why nothing is deleted now.</summary>
+    public string? Waits { get; init; }
+
+    /// <summary>Keys that stay at the source, besides those with failing versions; null until all keys have been tried.</summary>
+    public long? Kept { get; init; }
+}
 
 /// <summary>The values of <see cref="MigratedBucket.Phase"/>.</summary>
 public static class MigrationPhases
@@ -94,7 +134,7 @@ public sealed record MigratedBucket(string Bucket, string Remote, string Phase)
     /// <summary>The result of the final verification; null until it is complete.</summary>
     public VerifiedCounts? Verified { get; init; }
 
-    /// <summary>True if only failing versions or mismatches keep the migration from finishing.</summary>
+    /// <summary>True if only failing versions, mismatches or kept keys keep the migration from finishing.</summary>
     public bool Stuck { get; init; }
 
     /// <summary>The recent copy rate.</summary>
@@ -102,6 +142,11 @@ public sealed record MigratedBucket(string Bucket, string Remote, string Phase)
 
     /// <summary>The bandwidth limit in bytes per second for all buckets of the remote together; 0 means no limit.</summary>
     public long Limit { get; init; }
+
+    /// <summary>
+    /// The deletion at the source; null while the source still has everything, so that clients can go back to it.
+    /// </summary>
+    public ReclaimStatus? Reclaim { get; init; }
 
     /// <summary>Why the source currently cannot be used.</summary>
     public string? Error { get; init; }
@@ -144,8 +189,8 @@ public sealed record MigrationReport(
 
 /// <summary>Something that was not migrated, or was changed by the migration.</summary>
 /// <param name="Kind">
-/// <c>setting</c>, <c>unreadable</c>, <c>dropped</c>, <c>late write</c>, <c>late write lost</c>, <c>mismatch</c> or
-/// <c>changed</c>.
+/// <c>setting</c>, <c>unreadable</c>, <c>dropped</c>, <c>late write</c>, <c>late write lost</c>, <c>mismatch</c>,
+/// <c>changed</c> or <c>kept</c>.
 /// </param>
 /// <param name="Bucket">Null for users, keys, groups and policies.</param>
 /// <param name="Name">The object key, or the subject, such as <c>user ann</c>. Null for a bucket setting.</param>

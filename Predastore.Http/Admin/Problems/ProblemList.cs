@@ -79,7 +79,9 @@ public static class ProblemList
 
         // A disk stops only the replica of its own host. Any other is a second failure, and needs an alert of its own.
         bool Explains(string code, Problem one)
-            => one.Code == ProblemKinds.ReplicaFailed.Code ? codes[code].Contains(one.Node) : codes.Contains(code);
+            => one.Code == ProblemKinds.ReplicaFailed.Code && code == ProblemKinds.DiskFailed.Code
+                ? codes[code].Contains(one.Node)
+                : codes.Contains(code);
     }
 
     private static Problem[] Raised(Problem[] all) =>

@@ -3,6 +3,8 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Users;
+using Predastore.Http.Iam;
+using Predastore.Http.Identity;
 using Predastore.Http.Minio;
 using Predastore.Http.Minio.Volume;
 using Predastore.Http.Remotes;
@@ -24,11 +26,12 @@ internal sealed class VolumeMigrations(Gate gate, string account)
     /// <summary>Refuses a store that cannot take the import, and changes nothing.</summary>
     /// <param name="import">The content of the volume.</param>
     /// <param name="isResumed">True if an interrupted start may have left empty buckets.</param>
+    /// <param name="level">The feature level that the import needs.</param>
     /// <param name="cancel">Cancels the queries.</param>
-    public async Task RequireUsableStoreAsync(MinioImport import, bool isResumed, CancellationToken cancel)
+    public async Task RequireUsableStoreAsync(MinioImport import, bool isResumed, uint level, CancellationToken cancel)
     {
         QueryResult cluster = await gate.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel);
-        if (cluster.Cluster.FeatureLevel < Feature.VerifiedMoves)
+        if (cluster.Cluster.FeatureLevel < level)
             throw Refusal("the upgrade of this store is not finished", "run 's3d admin upgrade finish'");
         if (cluster.Holds is { PausesJobs: true } holds)
             throw Refusal($"migrations are paused, because {holds.Jobs}", "run 's3d admin recovery resume'");
@@ -55,19 +58,21 @@ internal sealed class VolumeMigrations(Gate gate, string account)
     }
 
     /// <summary>Creates the users and buckets, and cuts each bucket over. Returns the result of each item.</summary>
-    public async Task<List<ImportResult>> StartAsync(MinioImport import, CancellationToken cancel)
+    public async Task<List<ImportResult>> StartAsync(MinioImport import, VolumeImportOptions options, CancellationToken cancel)
     {
         using ChangeScope change = BeginChange();
-        await _records.Rows.ChangeAsync(
-            new Command { PutRemote = VolumeRemote.NewRow(gate.Masters) }, "SetRemote", $"remote {VolumeRemote.Name}", cancel);
+        await PutRemoteAsync(options.Kms, cancel);
         List<ImportResult> results = [.. import.Losses.Select(WithoutArchiveAdvice)];
         results.AddRange(await ImportIdentitiesAsync(import, dryRun: false, cancel));
+        results.AddRange(await CreateKmsKeyAsync(options.Kms, cancel));
         foreach ((int index, ImportedBucket bucket) in import.Items.OfType<ImportedBucket>().Index())
         {
             if (await _records.BucketAsync(bucket.Name, cancel) is { Move.Phase: >= MigrationPhase.CutOver })
                 continue;
             results.AddRange(await CreateBucketAsync(bucket, cancel));
-            await _records.ChangeAsync(new ChangeMove { Bucket = bucket.Name, Start = VolumeRemote.Name }, "StartMove", cancel);
+            var start = new ChangeMove { Bucket = bucket.Name, Start = VolumeRemote.Name };
+            start.BytesPerSecond = (ulong)options.BytesPerSecond;
+            await _records.ChangeAsync(start, "StartMove", cancel);
 
             // Only buckets have reports, so the first one holds the entries about users.
             await _records.ReportLossesAsync(
@@ -78,15 +83,29 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         return results;
     }
 
-    /// <summary>Asks each migration to finish, and removes the remote after the last one. Returns the migrations.</summary>
-    public async Task<MigrationRow[]> AdvanceAsync(CancellationToken cancel)
+    /// <summary>Gives the other nodes a KMS key that the import began without.</summary>
+    public async Task UpdateKmsAsync(MinioKms kms, CancellationToken cancel)
+    {
+        using ChangeScope change = BeginChange();
+        if (kms.Name.Length > 0 && (await _remotes.AllAsync(cancel)).Remotes.FirstOrDefault(VolumeRemote.Is) is { } row
+            && VolumeRemote.KmsOf(row, gate.Masters).Name.Length == 0)
+            await PutRemoteAsync(kms, cancel);
+    }
+
+    public async Task<MigrationRow[]> AllAsync(CancellationToken cancel)
+        => [.. (await _remotes.AllAsync(cancel)).Moves.Where(migration => migration.Move.Remote == VolumeRemote.Name)];
+
+    /// <summary>Removes the remote after the last migration. Returns the migrations.</summary>
+    /// <param name="finishes">True to ask each migration to finish.</param>
+    /// <param name="cancel">Cancels the changes.</param>
+    public async Task<MigrationRow[]> AdvanceAsync(bool finishes, CancellationToken cancel)
     {
         using ChangeScope change = BeginChange();
         MigrationPage all = await _remotes.AllAsync(cancel);
         MigrationRow[] migrations = [.. all.Moves.Where(migration => migration.Move.Remote == VolumeRemote.Name)];
 
         // A second request would reset an administrator's --drop-unreadable.
-        foreach (MigrationRow migration in migrations.Where(one => RemoteMetadataRows.IsRunning(one) && !one.Finish))
+        foreach (MigrationRow migration in migrations.Where(one => finishes && RemoteMetadataRows.IsRunning(one) && !one.Finish))
         {
             var finish = new ChangeMove { Bucket = migration.Bucket, Cut = true, Finish = true };
             await _records.ChangeAsync(finish, "FinishMove", cancel);
@@ -110,6 +129,30 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             ? "Its owner is neither a user in the volume nor the root user of this server. Create a new key."
             : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
     };
+
+    private Task PutRemoteAsync(MinioKms kms, CancellationToken cancel) => _records.Rows.ChangeAsync(
+        new Command { PutRemote = VolumeRemote.NewRow(gate.Masters, kms) }, "SetRemote", $"remote {VolumeRemote.Name}", cancel);
+
+    // Clients and buckets name MinIO's key in their uploads. The new key of that name has another secret.
+    private async Task<ImportResult[]> CreateKmsKeyAsync(MinioKms kms, CancellationToken cancel)
+    {
+        try
+        {
+            if (kms.Name.Length > 0)
+            {
+                await new IamApi(gate).RunAsync(
+                    IdentityAdmin.CallerOf(Caller, account) with { Account = "" }, EncryptionKeyActions.Create,
+                    new Dictionary<string, string> { [EncryptionKeyActions.Name] = kms.Name },
+                    EncryptionKeyActions.All[EncryptionKeyActions.Create], cancel);
+            }
+
+            return [];
+        }
+        catch (IamError error) when (error.Status < 500)
+        {
+            return error.Status == 409 ? [] : [new ImportResult("KMS key", kms.Name, ImportOutcome.Lost, error.Message)];
+        }
+    }
 
     // An administrator removes an identity of the same name precisely to let that of the volume in.
     private Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)

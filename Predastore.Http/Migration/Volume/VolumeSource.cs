@@ -7,33 +7,24 @@ using Predastore.Shards;
 
 namespace Predastore.Http.Migration.Volume;
 
-/// <summary>A MinIO volume as the source of a migration. Thread-safe.</summary>
-/// <param name="open">Returns the volume, or throws <see cref="RemoteStoreException"/> while it must not be used.</param>
-/// <param name="time">The clock.</param>
-internal sealed class VolumeSource(Func<MinioVolume> open, TimeProvider time) : IMigrationSource
+/// <summary>The drives of a stopped MinIO as the source of a migration. One drive is the case 1+0. Thread-safe.</summary>
+internal sealed class VolumeSource(MinioAccess access, MinioKms kms, TimeProvider time) : IReclaimableSource
 {
     // Not the page size of the scan, so that the pages of the verification end at other keys.
     private const int VerificationPageRows = 701;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private readonly VolumeDeletion _deletion = new(access, kms);
+    private readonly RecentKeys _recent = new(time);
 
+    public bool IsOnDrives => true;
+
+    // A page ends only between keys, because one file has all versions of a key.
     public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
-        => RunAsync(bucket, RemoteStoreFault.Unusable, root =>
+        => RunAsync(async store =>
         {
-            KeyTree tree = open().Tree;
-            List<ListedVersion> versions = [];
-            foreach (string key in tree.Keys(root, prefix, next as string ?? after))
-            {
-                // A page ends only between keys, because one file has all versions of a key.
-                if (versions.Count >= limit)
-                    return new RemotePage(versions, versions[^1].Key);
-                cancel.ThrowIfCancellationRequested();
-                XlMeta meta = tree.Read(KeyTree.DirectoryOf(root, key));
-                versions.AddRange(meta.Versions.Select(one => VolumeHeaders.Listed(key, one)));
-            }
-
-            return new RemotePage(versions, null);
+            StoredPage page = await store.ListAsync(bucket, prefix, next as string ?? after, limit, cancel);
+            return new RemotePage([.. page.Keys.SelectMany(key => VolumeHeaders.Listed(bucket, key, kms))], page.Last);
         }, cancel);
 
     public async Task<VerificationPage> ListForVerificationAsync(
@@ -45,92 +36,178 @@ internal sealed class VolumeSource(Func<MinioVolume> open, TimeProvider time) : 
         return new VerificationPage(history ? page.Versions : [.. current], page.Next as string ?? "");
     }
 
-    public IMigrationSource CurrentOnly() => throw new NotSupportedException("An import copies all versions of a volume.");
+    public IMigrationSource CurrentOnly() => throw new NotSupportedException("An import copies all versions of MinIO's drives.");
 
-    // The key comes from a client. A listing builds no path from it, and is exact on a case-insensitive file system too.
+    public Task<IReadOnlyList<ListedVersion>?> ReadKeyAsync(string bucket, string key, CancellationToken cancel)
+        => RunAsync<IReadOnlyList<ListedVersion>?>(
+            async store => VolumeHeaders.Listed(bucket, await store.ReadKeyAsync(bucket, key, isStrict: true, cancel), kms),
+            cancel);
+
+    // A probe would record the entry for good, so a doubt fails it.
     public async Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
-        => (await ListAsync(bucket, key, "", null, 1, cancel)).Versions.FirstOrDefault(one => one.Key == key);
+        => (await ReadKeyAsync(bucket, key, cancel))!.ElementAtOrDefault(0) is var current && current is { IsDoubtful: true }
+            ? throw new RemoteStoreException(RemoteStoreFault.Unreadable, current.Doubt)
+            : current;
 
-    public Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel) => WithVersionAsync(
-        version,
-        (directory, stored) => VolumeHeaders.Read(stored) with
+    public Task<Func<string, bool>?> FindWeakestKeysAsync(CancellationToken cancel)
+        => RunAsync<Func<string, bool>?>(async store =>
         {
-            Body = withBytes ? new Body(this, version.Bucket, XlBlocks.Read(directory, stored, 0, stored.Size)) : null,
-        },
-        cancel);
-
-    public Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel)
-        => WithVersionAsync<IReadOnlyList<PartRow>>(
-            version,
-            (_, stored) => [.. stored.Parts.Select(part => new PartRow { Number = part.Number, Size = (ulong)part.Size })],
-            cancel);
-
-    public Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel)
-        => WithVersionAsync<Stream>(
-            version,
-            (directory, stored) => new Body(this, version.Bucket, XlBlocks.Read(directory, stored, offset, length)),
-            cancel);
-
-    private Task<T> WithVersionAsync<T>(RemoteVersion version, Func<string, XlVersion, T> use, CancellationToken cancel)
-        => RunAsync(version.Bucket, RemoteStoreFault.Unreadable, root =>
-        {
-            string directory = KeyTree.DirectoryOf(root, version.Listed.Key);
-            XlVersion? stored = open().Tree.Read(directory).Versions.FirstOrDefault(one => one.Id == version.Listed.Id);
-            if (stored is null || !VolumeHeaders.Listed(version.Listed.Key, stored).HasSameContent(version.Listed))
-                throw new RemoteStoreException(RemoteStoreFault.Gone, "The MinIO volume no longer has this version.");
-            return stored.Unsupported is { } state
-                ? throw new RemoteStoreException(
-                    RemoteStoreFault.Unreadable, $"This version is {state}. Copy it from the running MinIO with an S3 client.")
-                : use(directory, stored);
+            (MinioShape shape, DriveMap map) = ((await access.OpenAsync(cancel)).Shape, await store.Calls.MapAsync(cancel));
+            DriveSlot[][] weakest =
+                map.Sets.GroupBy(shape.SpareOf).Where(sets => sets.Key >= 0).MinBy(sets => sets.Key)?.ToArray() ?? [];
+            return weakest.Length < map.Sets.Count() && weakest.Any(set => set.Any(drive => !drive.IsComplete))
+                ? key => map.SetsOf(key).Any(weakest.Contains)
+                : null;
         }, cancel);
 
-    // File calls block, and on a network file system they may never return.
-    private async Task<T> RunAsync<T>(string bucket, RemoteStoreFault fault, Func<string, T> read, CancellationToken cancel)
+    public async Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel)
     {
-        string volume = open().Root;
+        OpenVersion open = await FindVersionAsync(version, cancel);
+        RemoteObject found = Decode(() => VolumeHeaders.Read(open.Voted.Version, open.Keys));
+        return withBytes
+            ? found with { Body = await ReadAsync(open, 0, open.Voted.Version.Size, confirms: false, cancel) }
+            : found;
+    }
+
+    public async Task<IReadOnlyList<PartRow>> PartsAsync(RemoteVersion version, CancellationToken cancel)
+        => [.. (await FindVersionAsync(version, cancel)).Voted.Version.Parts
+            .Select(part => new PartRow { Number = part.Number, Size = (ulong)part.Size })];
+
+    public async Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel)
+        => await ReadAsync(await FindVersionAsync(version, cancel), offset, length, confirms: false, cancel);
+
+    public async Task<Stream> ReadConfirmedAsync(RemoteVersion version, CancellationToken cancel)
+        => await ReadAsync(await FindVersionAsync(version, cancel), 0, (long)version.Listed.Size, confirms: true, cancel);
+
+    public Task<ReclaimTerms> GetReclaimTermsAsync(MigrationRow migration, CancellationToken cancel)
+        => RunAsync(store => _deletion.GetTermsAsync(store, migration, cancel), cancel);
+
+    public Task<LeftoverPage> ListLeftoversAsync(MigrationRow migration, string after, int limit, CancellationToken cancel)
+        => RunAsync(store => _deletion.ListAsync(store, migration, after, limit, cancel), cancel);
+
+    public Task<string?[]> DeleteAsync(MigrationRow migration, IReadOnlyList<Leftover> keys, CancellationToken cancel)
+        => RunAsync(store => VolumeDeletion.DeleteAsync(store, migration, keys, cancel), cancel);
+
+    private static RemoteStoreException Unreadable(InvalidDataException error)
+        => new(RemoteStoreFault.Unreadable, $"MinIO's drives cannot give this version: {SafeText.Line(error.Message)}.", error);
+
+    private static T Decode<T>(Func<T> decode)
+    {
         try
         {
-            return await Task.Run(Read, cancel).WaitAsync(Timeout, time, cancel);
+            return decode();
+        }
+        catch (InvalidDataException error)
+        {
+            throw Unreadable(error);
+        }
+    }
+
+    // Reads the first block at once, so that a client gets an error response instead of a broken connection.
+    private async Task<Stream> ReadAsync(OpenVersion open, long offset, long length, bool confirms, CancellationToken cancel)
+    {
+        var shards = new ShardReader(open.Store.Calls, open.Bucket, open.Key, open.Voted) { Confirms = confirms };
+        var body = new Body(
+            new PieceReader(
+                new VersionReader(shards, open.Voted.Version, open.Keys).ReadAsync(offset, length, CancellationToken.None)),
+            () => _recent.Forget(open.Key));
+        try
+        {
+            _ = await body.ReadAsync(Memory<byte>.Empty, cancel);
+            return body;
+        }
+        catch
+        {
+            await body.DisposeAsync();
+            throw;
+        }
+    }
+
+    private Task<OpenVersion> FindVersionAsync(RemoteVersion wanted, CancellationToken cancel) => RunAsync(async store =>
+    {
+        (string bucket, ListedVersion listed) = (wanted.Bucket, wanted.Listed);
+        StoredKey key = _recent.Find(bucket, listed.Key) ?? await store.ReadKeyAsync(bucket, listed.Key, isStrict: false, cancel);
+        if (Find(key) is not ({ } voted, { IsDoubtful: false }))
+        {
+            // This throws if drives are offline, which is no fault of the version.
+            key = await store.ReadKeyAsync(bucket, listed.Key, isStrict: true, cancel);
+            voted = Find(key) switch
+            {
+                (_, { IsDoubtful: true } entry) => throw new RemoteStoreException(RemoteStoreFault.Unreadable, entry.Doubt),
+                ({ } found, _) => found,
+                _ when key.Damage is { } damage
+                    => throw new RemoteStoreException(
+                        RemoteStoreFault.Unreadable, SafeText.Line(VolumeHeaders.DamageText(damage))),
+                _ => throw new RemoteStoreException(RemoteStoreFault.Gone, "MinIO's drives no longer have this version."),
+            };
+        }
+
+        _recent.Add(bucket, key);
+        return new OpenVersion(store, bucket, key, voted, KeysOf(wanted, voted.Version));
+
+        (VotedVersion? Voted, ListedVersion? Entry) Find(StoredKey stored)
+            => stored.Versions.FirstOrDefault(one => one.Version.Id == listed.Id) is { } one
+                && VolumeHeaders.Listed(bucket, listed.Key, one, kms) is var entry && (entry.IsDoubtful || entry.IsSame(listed))
+                && (stored.Damage is null || entry.IsDoubtful)
+                ? (one, entry)
+                : (null, null);
+    }, cancel);
+
+    private MinioKeys? KeysOf(RemoteVersion wanted, XlVersion version)
+    {
+        if (version.Encryption != "SSE-C")
+            return version.Encryption is null
+                ? null
+                : Decode(() => new MinioKeys(wanted.Bucket, wanted.Listed.Key, version, kms, []));
+        try
+        {
+            if (wanted.Key is { } key)
+                return new MinioKeys(wanted.Bucket, wanted.Listed.Key, version, kms, key.Bytes);
+        }
+        catch (InvalidDataException)
+        {
+            // The client has another key.
+        }
+
+        throw new RemoteStoreException(
+            RemoteStoreFault.NeedsKey,
+            "This version is encrypted with a customer-provided key (SSE-C). Read it once from this cluster with that key.");
+    }
+
+    private async Task<T> RunAsync<T>(Func<MinioStore, Task<T>> read, CancellationToken cancel)
+    {
+        try
+        {
+            return await read((await access.OpenAsync(cancel)).Store);
         }
         catch (MinioVolumeException error)
         {
-            throw new RemoteStoreException(fault, $"MinIO volume: {SafeText.Line(error.Message)}.", error);
+            throw new RemoteStoreException(RemoteStoreFault.Unusable, $"MinIO's drives: {SafeText.Line(error.Message)}.", error);
         }
-        catch (TimeoutException error)
-        {
-            throw new RemoteStoreException(RemoteStoreFault.Unusable, $"{volume} does not respond. Check its disk.", error);
-        }
-
-        // The versions of an unmounted volume must not look deleted.
-        T Read() => KeyTree.DirectoryOf(volume, bucket) is var root && Directory.Exists(root)
-            ? read(root)
-            : throw new RemoteStoreException(RemoteStoreFault.Unusable, $"{root} is missing. Mount the MinIO volume again.");
     }
 
-    private sealed class Body : ForwardStream
+    private sealed record OpenVersion(MinioStore Store, string Bucket, StoredKey Key, VotedVersion Voted, MinioKeys? Keys);
+
+    private sealed class Body(PieceReader pieces, Action onFailure) : ForwardStream
     {
-        private readonly VolumeSource _source;
-        private readonly string _bucket;
-        private readonly IEnumerator<ReadOnlyMemory<byte>> _pieces;
-        private ReadOnlyMemory<byte> _unread;
-
-        // Reads the first block at once, so that a client gets an error response instead of a broken connection.
-        public Body(VolumeSource source, string bucket, IEnumerable<ReadOnlyMemory<byte>> pieces)
-        {
-            (_source, _bucket, _pieces) = (source, bucket, pieces.GetEnumerator());
-            _unread = Next();
-        }
-
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            if (_unread.IsEmpty)
-                _unread = await _source.RunAsync(_bucket, RemoteStoreFault.Unreadable, _ => Next(), cancellationToken);
-            int count = Math.Min(buffer.Length, _unread.Length);
-            _unread[..count].CopyTo(buffer);
-            _unread = _unread[count..];
-            return count;
+            try
+            {
+                return await pieces.ReadAsync(buffer, cancellationToken);
+            }
+            catch (InvalidDataException error)
+            {
+                onFailure();
+                throw Unreadable(error);
+            }
         }
 
-        private ReadOnlyMemory<byte> Next() => _pieces.MoveNext() ? _pieces.Current : default;
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+                pieces.Dispose();
+            base.Dispose(disposing);
+        }
     }
 }

@@ -1,40 +1,48 @@
 using System.Buffers.Binary;
-using System.Numerics;
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
 
 namespace Predastore.Http.Minio.Volume;
 
-/// <summary>Google's HighwayHash with a 256-bit result. MinIO uses it as the bitrot checksum of each block.</summary>
+/// <summary>Google's HighwayHash with a 256-bit result. MinIO uses it as the bit rot checksum of each block.</summary>
 internal static class HighwayHash
 {
     /// <summary>The size of a key, of a result, and of a packet of input.</summary>
     public const int SizeBytes = 32;
 
+    // The format defines the key as the hash of the first 100 decimals of pi.
+    private static readonly byte[] BitRotKey = Hash(
+        new byte[SizeBytes],
+        "1415926535897932384626433832795028841971693993751058209749445923078164062862089986280348253421170679"u8);
+
+    /// <summary>The checksum that precedes a block in a part file.</summary>
+    public static byte[] OfBlock(ReadOnlySpan<byte> block) => Hash(BitRotKey, block);
+
     public static byte[] Hash(ReadOnlySpan<byte> key, ReadOnlySpan<byte> data)
     {
-        var low = new Half(
-            new Lane(Word(key, 0), 0xdbe6d5d5fe4cce2f, 0x3bd39e10cb0ef593),
-            new Lane(Word(key, 1), 0xa4093822299f31d0, 0xc0acf169b5f18a8c));
-        var high = new Half(
-            new Lane(Word(key, 2), 0x13198a2e03707344, 0xbe5466cf34e90c6c),
-            new Lane(Word(key, 3), 0x243f6a8885a308d3, 0x452821e638d01377));
+        var low = new Half(Lanes(key), Vector128.Create(0xdbe6d5d5fe4cce2f, 0xa4093822299f31d0),
+            Vector128.Create(0x3bd39e10cb0ef593, 0xc0acf169b5f18a8c));
+        var high = new Half(Lanes(key[16..]), Vector128.Create(0x13198a2e03707344, 0x243f6a8885a308d3UL),
+            Vector128.Create(0xbe5466cf34e90c6c, 0x452821e638d01377));
         for (; data.Length >= SizeBytes; data = data[SizeBytes..])
         {
-            low.Update(Word(data, 0), Word(data, 1));
-            high.Update(Word(data, 2), Word(data, 3));
+            low.Update(Lanes(data));
+            high.Update(Lanes(data[16..]));
         }
 
         if (!data.IsEmpty)
         {
             byte[] packet = Pad(data);
-            low.UpdateLast(Word(packet, 0), Word(packet, 1), data.Length);
-            high.UpdateLast(Word(packet, 2), Word(packet, 3), data.Length);
+            low.UpdateLast(Lanes(packet), data.Length);
+            high.UpdateLast(Lanes(packet.AsSpan(16)), data.Length);
         }
 
         for (int round = 0; round < 10; round++)
         {
-            (ulong first, ulong second) = (low.Even.V0, low.Odd.V0);
-            low.Update(Swap(high.Even.V0), Swap(high.Odd.V0));
-            high.Update(Swap(first), Swap(second));
+            Vector128<ulong> before = low.V0;
+            low.Update(Swap(high.V0));
+            high.Update(Swap(before));
         }
 
         byte[] hash = new byte[SizeBytes];
@@ -43,10 +51,15 @@ internal static class HighwayHash
         return hash;
     }
 
-    private static ulong Word(ReadOnlySpan<byte> bytes, int index)
-        => BinaryPrimitives.ReadUInt64LittleEndian(bytes[(index * 8)..]);
+    /// <summary>The low half of each lane times the high half of the other's, on processors without SSE2.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static Vector128<ulong> PortableProduct(Vector128<ulong> low, Vector128<ulong> high)
+        => (low & Vector128.Create((ulong)uint.MaxValue)) * (high >>> 32);
 
-    private static ulong Swap(ulong value) => BitOperations.RotateLeft(value, 32);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector128<ulong> Lanes(ReadOnlySpan<byte> bytes) => Vector128.Create(bytes).AsUInt64();
+
+    private static Vector128<ulong> Swap(Vector128<ulong> lanes) => (lanes << 32) | (lanes >>> 32);
 
     private static byte[] Pad(ReadOnlySpan<byte> rest)
     {
@@ -60,59 +73,47 @@ internal static class HighwayHash
         return packet;
     }
 
-    private struct Lane(ulong key, ulong seed0, ulong seed1)
-    {
-        public ulong V0 = seed0 ^ key, V1 = seed1 ^ Swap(key), Mul0 = seed0, Mul1 = seed1;
-
-        public void Multiply(ulong input)
-        {
-            V1 += Mul0 + input;
-            Mul0 ^= (uint)V1 * (V0 >> 32);
-            V0 += Mul1;
-            Mul1 ^= (uint)V0 * (V1 >> 32);
-        }
-
-        public void AddLength(int length)
-        {
-            V0 += (ulong)length * 0x1_0000_0001;
-            V1 = ((ulong)BitOperations.RotateLeft((uint)(V1 >> 32), length) << 32) | BitOperations.RotateLeft((uint)V1, length);
-        }
-    }
-
     // Two of the four lanes. The halves mix only in the final rounds.
-    private struct Half(Lane even, Lane odd)
+    private struct Half(Vector128<ulong> key, Vector128<ulong> seed0, Vector128<ulong> seed1)
     {
-        public Lane Even = even, Odd = odd;
+        public Vector128<ulong> V0 = seed0 ^ key;
 
-        public void Update(ulong first, ulong second)
+        private Vector128<ulong> _v1 = seed1 ^ Swap(key), _mul0 = seed0, _mul1 = seed1;
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public void Update(Vector128<ulong> input)
         {
-            Even.Multiply(first);
-            Odd.Multiply(second);
-            ZipperMerge(Even.V1, Odd.V1, ref Even.V0, ref Odd.V0);
-            ZipperMerge(Even.V0, Odd.V0, ref Even.V1, ref Odd.V1);
+            _v1 += _mul0 + input;
+            _mul0 ^= LowTimesHigh(_v1, V0);
+            V0 += _mul1;
+            _mul1 ^= LowTimesHigh(V0, _v1);
+            V0 += Zipper(_v1);
+            _v1 += Zipper(V0);
         }
 
-        public void UpdateLast(ulong first, ulong second, int length)
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        public void UpdateLast(Vector128<ulong> input, int length)
         {
-            Even.AddLength(length);
-            Odd.AddLength(length);
-            Update(first, second);
+            V0 += Vector128.Create((ulong)length * 0x1_0000_0001);
+            _v1 = ((_v1.AsUInt32() << length) | (_v1.AsUInt32() >>> (32 - length))).AsUInt64();
+            Update(input);
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public readonly void Reduce(Span<byte> output)
         {
-            var upper = new UInt128((Odd.V1 + Odd.Mul1) & (ulong.MaxValue >> 2), Even.V1 + Even.Mul1);
-            var lower = new UInt128(Odd.V0 + Odd.Mul0, Even.V0 + Even.Mul0);
-            BinaryPrimitives.WriteUInt128LittleEndian(output, lower ^ (upper << 1) ^ (upper << 2));
+            (Vector128<ulong> first, Vector128<ulong> second) = (V0 + _mul0, _v1 + _mul1);
+            var upper = new UInt128(second[1] & (ulong.MaxValue >> 2), second[0]);
+            BinaryPrimitives.WriteUInt128LittleEndian(output, new UInt128(first[1], first[0]) ^ (upper << 1) ^ (upper << 2));
         }
 
-        private static void ZipperMerge(ulong a, ulong b, ref ulong first, ref ulong second)
-        {
-            const ulong B1 = 0xff00, B2 = B1 << 8, B3 = B2 << 8, B4 = B3 << 8, B5 = B4 << 8, B6 = B5 << 8, B7 = B6 << 8;
-            first += (((a & B3) | (b & B4)) >> 24) | (((a & B5) | (b & B6)) >> 16) | (a & B2) | ((a & B1) << 32)
-                | ((b & B7) >> 8) | (a << 56);
-            second += (((b & B3) | (a & B4)) >> 24) | (b & B2) | ((b & B5) >> 16) | ((b & B1) << 24) | ((a & B6) >> 8)
-                | ((b & 0xff) << 48) | (a & B7);
-        }
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        private static Vector128<ulong> LowTimesHigh(Vector128<ulong> low, Vector128<ulong> high) => Sse2.IsSupported
+            ? Sse2.Multiply(low.AsUInt32(), (high >>> 32).AsUInt32())
+            : PortableProduct(low, high);
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        private static Vector128<ulong> Zipper(Vector128<ulong> lanes) => Vector128.Shuffle(
+            lanes.AsByte(), Vector128.Create((byte)3, 12, 2, 5, 14, 1, 15, 0, 11, 4, 10, 13, 9, 6, 8, 7)).AsUInt64();
     }
 }

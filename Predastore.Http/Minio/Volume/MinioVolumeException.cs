@@ -9,6 +9,9 @@ public sealed class MinioVolumeException(string message, Exception? inner = null
     public const string MigrateOnline = "start s3d on an empty directory, and migrate from the running MinIO with "
         + "'s3d admin migrate' (docs/guides/migration.md)";
 
+    /// <summary>True if drives or hosts are offline, and may return.</summary>
+    public bool IsOutage { get; init; }
+
     /// <summary>Runs a read of a file or directory, and adds the path to its errors.</summary>
     internal static T Guard<T>(string path, Func<T> read)
     {

@@ -6,7 +6,10 @@ namespace Predastore.Http.Minio.Volume;
 /// <summary>A MessagePack map with string keys. Members throw <see cref="InvalidDataException"/>.</summary>
 internal sealed class PackedMap
 {
-    private const int DepthMax = 8;
+    public const int DepthMax = 8;
+
+    /// <summary>In one value and all that it contains. A value of one byte can take a hundred bytes of memory.</summary>
+    public const int ValuesMax = 1 << 20;
 
     private readonly Dictionary<string, object?> _fields = [];
 
@@ -23,7 +26,8 @@ internal sealed class PackedMap
         try
         {
             var reader = new MessagePackReader(bytes);
-            object? value = Read(ref reader, 0);
+            int valuesLeft = ValuesMax;
+            object? value = Read(ref reader, 0, ref valuesLeft);
             bytes = bytes[(int)reader.BytesConsumed..];
             return value;
         }
@@ -48,6 +52,11 @@ internal sealed class PackedMap
 
     public long[] Numbers(string name) => [.. Optional<List<object?>>(name, []).Select(item => As<long>(item, name))];
 
+    public ReadOnlyMemory<byte>[] Binaries(string name)
+        => [.. Optional<List<object?>>(name, []).Select(item => item is null ? default : As<ReadOnlyMemory<byte>>(item, name))];
+
+    public PackedMap[] Maps(string name) => [.. Optional<List<object?>>(name, []).Select(item => As<PackedMap>(item, name))];
+
     /// <summary>The fields as HTTP headers: names in lower case, and one character for each byte of a value.</summary>
     public Dictionary<string, string> ToHeaders()
     {
@@ -59,10 +68,12 @@ internal sealed class PackedMap
 
     private T Optional<T>(string name, T absent) => _fields.GetValueOrDefault(name) is { } value ? As<T>(value, name) : absent;
 
-    private static object? Read(ref MessagePackReader reader, int depth)
+    private static object? Read(ref MessagePackReader reader, int depth, ref int valuesLeft)
     {
         if (depth > DepthMax)
             throw new InvalidDataException("its values are nested too deeply");
+        if (--valuesLeft < 0)
+            throw new InvalidDataException("it has too many values");
         switch (reader.NextMessagePackType)
         {
             case MessagePackType.Integer:
@@ -76,14 +87,14 @@ internal sealed class PackedMap
             case MessagePackType.Array:
                 List<object?> items = [];
                 for (int left = reader.ReadArrayHeader(); left > 0; left--)
-                    items.Add(Read(ref reader, depth + 1));
+                    items.Add(Read(ref reader, depth + 1, ref valuesLeft));
                 return items;
             case MessagePackType.Map:
                 var map = new PackedMap();
                 for (int left = reader.ReadMapHeader(); left > 0; left--)
                 {
-                    string name = Encoding.UTF8.GetString(As<ReadOnlyMemory<byte>>(Read(ref reader, depth + 1)).Span);
-                    map._fields[name] = Read(ref reader, depth + 1);
+                    ReadOnlyMemory<byte> name = As<ReadOnlyMemory<byte>>(Read(ref reader, depth + 1, ref valuesLeft));
+                    map._fields[Encoding.UTF8.GetString(name.Span)] = Read(ref reader, depth + 1, ref valuesLeft);
                 }
 
                 return map;

@@ -2,16 +2,19 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Predastore.Http.Protocol;
+using Predastore.Shards;
 
 namespace Predastore.Http.Minio.Volume;
 
 /// <summary>
-/// Converts the users and bucket settings of a volume into the files of MinIO's export archives, so that a volume gets the same
+/// Converts the users and bucket settings on MinIO's drives into the files of its export archives, so that they get the same
 /// policy translation as an online migration.
 /// </summary>
 internal static class VolumeExport
 {
-    private const string Policies = "policies.json";
+    private const string Policies = "policies.json", Root = "config/iam/";
+    private const int ReadsAtOnce = 8, UploadsCountedMax = 20;
 
     private static readonly (string Field, string File)[] BucketFields =
     [
@@ -33,13 +36,79 @@ internal static class VolumeExport
         ("policydb/sts-users/", ".json", "stsuser_mappings.json", stored => stored),
     ];
 
-    /// <summary>At least one file, because an archive has no bucket without files.</summary>
-    public static List<ArchiveFile> OfBucket(MinioVolume volume, string bucket)
+    /// <summary>The prefixes of the keys below <c>.minio.sys</c> that hold the users and their permissions.</summary>
+    public static IEnumerable<string> IdentityPrefixes => IdentityKinds.Select(kind => Root + kind.Prefix);
+
+    public static string SettingsKeyOf(string bucket) => $"buckets/{bucket}/.metadata.bin";
+
+    /// <summary>
+    /// Reads the users and all buckets. The service accounts of <paramref name="rootUser"/> become keys of the account.
+    /// </summary>
+    /// <exception cref="MinioVolumeException">Something of that cannot be imported.</exception>
+    public static async Task<MinioImport> ReadAsync(
+        MinioSystem system, string? rootUser, DateTimeOffset now, CancellationToken cancel)
     {
-        string path = volume.SystemPath($"buckets/{bucket}/.metadata.bin");
+        string[] buckets = (await system.Store.ListBucketsAsync(cancel)).Buckets;
+        foreach (string bucket in buckets.Where(bucket => !IsAllowed(bucket)))
+        {
+            if (await system.Store.PagesAsync(bucket, "", cancel)
+                .AnyAsync(page => page.Keys.Any(key => key.Versions.Count > 0), cancel))
+                throw new MinioVolumeException($"the bucket name {bucket} is not allowed; in MinIO, move its objects elsewhere");
+        }
+
+        List<ArchiveFile> identities = await OfIdentitiesAsync(system, cancel), settings = [];
+        foreach (string[] some in buckets.Where(IsAllowed).Chunk(ReadsAtOnce))
+            settings.AddRange(
+                (await Task.WhenAll(some.Select(bucket => OfBucketAsync(system, bucket, cancel)))).SelectMany(files => files));
+        try
+        {
+            var import = new MinioImport();
+            new MinioIdentities(import, MinioDrive.SystemBucket, identities, rootUser, now).Read();
+            MinioBuckets.Read(import, MinioDrive.SystemBucket, settings);
+            await AddOmissionsAsync(system.Store, buckets, import, cancel);
+            return import;
+        }
+        catch (MinioArchiveException error)
+        {
+            // Its second sentence is advice for archives.
+            throw new MinioVolumeException($"{error.Message.Split(". ")[0]}; {MinioVolumeException.MigrateOnline}", error);
+        }
+    }
+
+    public static bool IsAllowed(string bucket) => ResourceName.IsValidBucket(bucket) && !ReservedBuckets.Has(bucket);
+
+    // Each bucket is looked at by itself, because MinIO keeps many other files below its settings.
+    private static async Task AddOmissionsAsync(MinioStore store, string[] buckets, MinioImport import, CancellationToken cancel)
+    {
+        for (string after = "buckets/"; await NextKeyAsync(after) is { } key;)
+        {
+            string name = key.Split('/')[1];
+            if (name.Length > 0 && MinioVolume.IsBucketName(name) && !buckets.Contains(name)
+                && await store.ReadKeyAsync(
+                    MinioDrive.SystemBucket, SettingsKeyOf(name), isStrict: true, cancel) is { Versions: [_, ..] })
+                import.Lose("directory", name, "MinIO has settings for this bucket, but its directory is missing");
+            after = key == $"buckets/{name}" ? key : $"buckets/{name}/\U0010FFFF";
+        }
+
+        StoredPage uploads = await store.ListAsync(MinioDrive.SystemBucket, "multipart/", "", UploadsCountedMax, cancel);
+        if (uploads.Keys.Count > 0)
+        {
+            import.Lose("uploads", "in progress", $"Clients must repeat {(uploads.Last is null ? "" : "more than ")}"
+                + Plural.Count(uploads.Keys.Count, "unfinished multipart upload"));
+        }
+
+        async Task<string?> NextKeyAsync(string after)
+            => (await store.ListAsync(MinioDrive.SystemBucket, "buckets/", after, 1, cancel)).Keys.ElementAtOrDefault(0)?.Key;
+    }
+
+    // At least one file, because an archive has no bucket without files.
+    private static async Task<List<ArchiveFile>> OfBucketAsync(MinioSystem system, string bucket, CancellationToken cancel)
+    {
+        string path = $"{MinioDrive.SystemBucket}/{SettingsKeyOf(bucket)}";
+        byte[]? stored = await system.ReadAsync(SettingsKeyOf(bucket), cancel);
         List<ArchiveFile> files = MinioVolumeException.Guard(path, () =>
         {
-            PackedMap fields = volume.ReadSystemObject(path) switch
+            PackedMap fields = stored switch
             {
                 null => new PackedMap(),
                 [1, 0, 1, 0, .. var packed] => PackedMap.Parse(packed),
@@ -55,33 +124,35 @@ internal static class VolumeExport
         ArchiveFile FileOf(string name, byte[] content) => new(bucket, name, $"{bucket}/{name}", content);
     }
 
-    public static IEnumerable<ArchiveFile> OfIdentities(MinioVolume volume)
+    private static async Task<List<ArchiveFile>> OfIdentitiesAsync(MinioSystem system, CancellationToken cancel)
     {
-        string root = volume.SystemPath("config/iam");
+        List<ArchiveFile> files = [];
         foreach ((string prefix, string suffix, string file, Func<JsonObject, JsonNode> convert) in IdentityKinds)
         {
             JsonObject all = [];
             foreach ((string name, string document) in StockPolicies.All.Where(_ => file == Policies))
                 all[name] = JsonNode.Parse(document);
-            foreach (string key in KeyTree.Exists(root) ? volume.Tree.Keys(root, prefix) : [])
+
+            // The key of site replication has full access, and belongs to the other MinIO sites.
+            await foreach (StoredKey[] keys in system.Store.PagesAsync(MinioDrive.SystemBucket, Root + prefix, cancel)
+                .SelectMany(page => page.Keys).Where(key => key.Key.EndsWith(suffix, StringComparison.Ordinal)
+                    && key.Key != $"{Root}service-accounts/site-replicator-0/identity.json").Chunk(ReadsAtOnce))
             {
-                string path = KeyTree.DirectoryOf(root, key), name = key[prefix.Length..];
-
-                // The key of site replication has full access, and belongs to the other MinIO sites.
-                if (!name.EndsWith(suffix, StringComparison.Ordinal) || key == "service-accounts/site-replicator-0/identity.json"
-                    || volume.ReadSystemObject(path) is not { } content)
-                    continue;
-                if (content is not [(byte)'{', ..])
+                byte[]?[] contents = await Task.WhenAll(keys.Select(key => system.ReadAsync(key, cancel)));
+                foreach ((StoredKey key, byte[]? content) in keys.Zip(contents))
                 {
-                    throw new MinioVolumeException($"the users and policies in {volume.Root} are encrypted with MinIO's KMS, "
-                        + $"so they cannot be imported; {MinioVolumeException.MigrateOnline}");
+                    if (content is not null && key.Key.Length >= Root.Length + prefix.Length + suffix.Length)
+                    {
+                        all[key.Key[(Root.Length + prefix.Length)..^suffix.Length]] = MinioVolumeException.Guard(
+                            $"{MinioDrive.SystemBucket}/{key.Key}", () => convert(Parse(content)).DeepClone());
+                    }
                 }
-
-                all[name[..^suffix.Length]] = MinioVolumeException.Guard(path, () => convert(Parse(content)).DeepClone());
             }
 
-            yield return new ArchiveFile("", file, $"config/iam/{prefix}", Encoding.UTF8.GetBytes(all.ToJsonString()));
+            files.Add(new ArchiveFile("", file, Root + prefix, Encoding.UTF8.GetBytes(all.ToJsonString())));
         }
+
+        return files;
     }
 
     private static JsonObject Parse(byte[] json)

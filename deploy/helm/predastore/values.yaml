@@ -26,6 +26,28 @@ storage:
   # Each node of a cluster has one more volume, for its metadata.
   metadataSize: 20Gi
 
+# Runs on the claims of a stopped MinIO. Follow "Take over MinIO's volumes" in docs/guides/kubernetes.md.
+# The metadata is then on those volumes too, and "storage" applies only to the claims of new pods and of lost volumes.
+minio:
+  # The claims of MinIO's only pod, or of its first pod, such as [export-0-minio-0, export-1-minio-0]. "disks" is their number.
+  claims: []
+  # Only for a cluster: the name of MinIO's StatefulSet. The chart's StatefulSet gets that name, and its pods count from 0.
+  statefulSet: ""
+  # The directory in each volume that has .minio.sys, such as "data" for a tenant of the operator.
+  subPath: ""
+  # Set it to false once all buckets are converted. The other values stay for good.
+  import: true
+  # The secrets with MinIO's root key, with the value of MINIO_KMS_SECRET_KEY, and with a file config.env that may have both.
+  rootSecret: {name: "", userKey: rootUser, passwordKey: rootPassword}
+  kmsSecret: {name: "", key: MINIO_KMS_SECRET_KEY}
+  configSecret: ""
+  # Those of MinIO's pods; 0 for one that they lack. The nodes use them instead of userId, unless that is "auto".
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  # With false, fsGroup is only a supplemental group, so Kubernetes changes no file. A new, empty volume needs true.
+  applyFsGroup: false
+
 # The root access key. Empty values are generated randomly, and kept across upgrades.
 root:
   user: ""

@@ -6,6 +6,7 @@ using Predastore.Actors.Hosting;
 using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Hosting;
+using Predastore.Actors.Tests.Migration;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -113,6 +114,29 @@ public sealed class LifecycleWorkSpecs
         Assert.Equal([""], await WalkAsync(fixture));
         Apply(fixture, new Command { ChangeMove = new ChangeMove { Bucket = name, Cancel = true, Sweep = 9 } });
         Assert.Empty(await WalkAsync(fixture));
+    }
+
+    [Theory]
+    [InlineData(5u, "", "hidden lone remote")]
+    [InlineData(6u, "undecided", "hidden lone remote")]
+    [InlineData(6u, "", "hidden remote")]
+    public async Task Walk_should_expire_in_a_verified_migration_only_what_is_fully_known(uint level, string doubt, string spared)
+    {
+        await using MaintenanceFixture fixture = WithRule();
+        for (uint next = 3; next <= level; next++)
+            Apply(fixture, new Command { RaiseLevel = new RaiseLevel { Level = next, Origin = 1 } });
+        fixture.Refresh();
+        var migration = new MigrationDriver(fixture.Bucket.Name, fixture.Metadata.Apply, fixture.Metadata.Ask);
+        migration.Start();
+        migration.CutOver(MigrationDriver.Marker("lone", "1"), new(MigrationDriver.Listed("remote", "1")) { Doubt = doubt });
+        ListedVersion hidden = MigrationDriver.Marker("hidden", "1");
+        migration.Merge(new() { Mode = MergeMode.MergeProbe, Probed = "hidden", Found = { hidden } });
+
+        Assert.Equal(3, (await WalkAsync(fixture)).Length);
+        migration.Verify();
+        await WalkAsync(fixture);
+
+        Assert.Equal(spared, string.Join(' ', migration.Versions().Select(row => row.Key)));
     }
 
     [Fact]

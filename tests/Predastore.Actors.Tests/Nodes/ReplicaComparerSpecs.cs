@@ -107,6 +107,24 @@ public sealed class ReplicaComparerSpecs : BenchSpecs
     }
 
     [Fact]
+    public async Task Comparison_of_all_keys_should_wait_for_replicas_that_hash_for_days()
+    {
+        Fill(differs: 20);
+        for (uint turn = 0; Row is not { Divergence.InOneRange: true, Range: null }; turn++)
+        {
+            Assert.InRange(turn, 0u, 1000u);
+            await RoundAsync((turn % 3) + 1, leads: turn % 3 == 0);
+        }
+
+        ulong began = Row.Index;
+        await RoundAsync(1);
+        await RoundAsync(1, TimeSpan.FromDays(3));
+        await SettleAsync(1, 2, 3);
+
+        Assert.Equal((began, true), (Row.Index, Row.Divergence?.Outvoted));
+    }
+
+    [Fact]
     public async Task Replica_that_has_missed_a_range_should_not_count_as_agreeing_and_get_another_pass()
     {
         Fill();

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
+using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Raft;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -33,19 +34,29 @@ public sealed class ReplayFailureSpecs
         bench.Machine.ApplyFailure = new KeyNotFoundException("no such row");
         await bench.StartAsync();
 
-        await AppendUntilAsync(() => bench.Group.Fault is not null);
+        await AppendUntilAsync(bench, () => bench.Group.Fault is not null);
         Assert.Equal(new(ReplicaFaultKind.Damaged, "it cannot apply the log up to entry 1: no such row"), bench.Group.Fault);
 
         bench.Machine.ApplyFailure = null;
-        await AppendUntilAsync(() => bench.Group.Fault is null);
+        await AppendUntilAsync(bench, () => bench.Group.Fault is null);
         Assert.Equal(["x"], bench.Machine.Lines);
+    }
 
-        Task AppendUntilAsync(Func<bool> holds) => ShellBench.UntilAsync(() =>
+    [Fact]
+    public async Task Replica_that_keeps_failing_at_an_entry_should_wait_longer_before_each_try()
+    {
+        var failures = new ApplyFailures();
+        var time = new FakeTimeProvider();
+        await using var bench = new ShellBench(settings => settings with { ApplyFailures = failures, Time = time });
+        bench.Machine.ApplyFailure = new KeyNotFoundException("no such row");
+        await bench.StartAsync();
+
+        foreach (int seconds in (int[])[1, 2, 4, 8, 16, 32, 60])
         {
-            var entry = new Entry { Index = 1, Term = 2, Kind = EntryKind.EntryCommand, Data = ByteString.CopyFromUtf8("x") };
-            bench.From(2, new RaftMessage { Type = MessageType.MessageAppend, Term = 2, Commit = 1, Entries = { entry } });
-            return holds();
-        });
+            await AppendUntilAsync(bench, () => failures.Pause.TotalSeconds == seconds
+                && bench.Group is { ApplyFailure: not null, Status: { Phase: RaftPhase.Recovering, Reason.Length: > 0 } });
+            time.Advance(failures.Pause);
+        }
     }
 
     [Fact]
@@ -60,4 +71,11 @@ public sealed class ReplayFailureSpecs
             failures.NoteApplied(index);
         }
     }
+
+    private static Task AppendUntilAsync(ShellBench bench, Func<bool> holds) => ShellBench.UntilAsync(() =>
+    {
+        var entry = new Entry { Index = 1, Term = 2, Kind = EntryKind.EntryCommand, Data = ByteString.CopyFromUtf8("x") };
+        bench.From(2, new RaftMessage { Type = MessageType.MessageAppend, Term = 2, Commit = 1, Entries = { entry } });
+        return holds();
+    });
 }

@@ -48,7 +48,9 @@ public sealed class UnmountedDiskSpecs(ITestOutputHelper output)
             using (disk.MountAt(folder))
             {
                 await cluster.StartAllAsync();
-                await cluster.WaitExactAsync(DiskCluster.Limit);
+
+                // The last object may have been written before the new disk took shards, and is then re-encoded.
+                await cluster.WaitExactAsync(DiskCluster.Limit, census => census.Narrow == 0);
                 Assert.Equal(objects.Count + 1, (await cluster.DiskAsync(Id)).Shards);
             }
         });

@@ -100,7 +100,7 @@ public sealed class ServerGrowthSpecs : HostsSpecs
     }
 
     [SkippableFact]
-    public async Task Server_should_admit_a_host_only_after_its_import_of_a_MinIO_volume()
+    public async Task Host_that_joins_during_the_import_of_a_MinIO_volume_should_serve_its_objects()
     {
         string volume = _hosts.PathOf("volume"), text = new('x', 1 << 20);
         using (OtherStore minio = await OtherStore.MinioAsync(volume, kms: false))
@@ -121,15 +121,15 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         _hosts.Start(1, [.. line, "--advertise", _hosts.Address(1)]);
         await _hosts.ReadyAsync(1);
         string[] join = [_hosts.Data(2), "--join", _hosts.Url(1), "--token", await _hosts.RunAsync("token", _hosts.Data(1))];
-        await _hosts.RefusedAsync(2, join, "still importing");
+        _hosts.Start(2, join);
+        await _hosts.ReadyAsync(2);
 
         File.Move(_hosts.PathOf("part"), part, overwrite: true);
+        using AmazonS3Client s3 = _hosts.Client(2);
+        Assert.Equal(text, await s3.TextAsync("files", "large"));
         await _hosts.AdminAsync(1, "migrate", "finish", "--remote", "minio-volume");
         await _hosts.PrintsAsync(1, "is complete");
         Directory.Delete(volume, recursive: true);
-        _hosts.Start(2, join);
-        await _hosts.ReadyAsync(2);
-        using AmazonS3Client s3 = _hosts.Client(2);
         Assert.Equal(text, await s3.TextAsync("files", "large"));
     }
 }

@@ -42,19 +42,21 @@ internal sealed class Drives : IDisposable
     /// <summary>The data directory on a drive, as the server sees it.</summary>
     public string PathOf(int drive) => Path.Combine(_root, $"d{drive}");
 
-    public bool HasDirectory(int drive, string name)
-        => Directory.Exists($"/proc/{_holder.Id}/root{PathOf(drive)}/_predastore/{name}");
+    /// <summary>The same directory, as this process reaches it.</summary>
+    public string Reach(int drive) => $"/proc/{_holder.Id}/root{PathOf(drive)}";
+
+    public bool HasDirectory(int drive, string name) => Directory.Exists($"{Reach(drive)}/_predastore/{name}");
 
     /// <summary>True if a drive holds a metadata replica or one of its mirrors.</summary>
     public bool HasJournal(int drive) => Find(drive, "journal").Any();
 
     /// <summary>The directories with a name on a drive, as this process reaches them.</summary>
     public IEnumerable<string> Find(int drive, string name)
-        => Directory.EnumerateDirectories($"/proc/{_holder.Id}/root{PathOf(drive)}", name, SearchOption.AllDirectories);
+        => Directory.EnumerateDirectories(Reach(drive), name, SearchOption.AllDirectories);
 
     /// <summary>The files that hold the shards of a drive.</summary>
     public FileInfo[] Segments(int drive)
-        => new DirectoryInfo($"/proc/{_holder.Id}/root{PathOf(drive)}/_predastore/disk/segments") is { Exists: true } directory
+        => new DirectoryInfo($"{Reach(drive)}/_predastore/disk/segments") is { Exists: true } directory
             ? directory.GetFiles("*.segment")
             : [];
 
@@ -73,7 +75,7 @@ internal sealed class Drives : IDisposable
     public async Task<long> FreeBytesAsync(int drive)
     {
         await NetworkNamespace.RunAsync(Enter, $"sync -f {PathOf(drive)}");
-        return new DriveInfo($"/proc/{_holder.Id}/root{PathOf(drive)}").TotalFreeSpace;
+        return new DriveInfo(Reach(drive)).TotalFreeSpace;
     }
 
     public Task BeginAsync(int drive, DriveFault fault) => RunAsync("begin", $"{drive}", $"{fault}");

@@ -155,14 +155,16 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
         Plant(replica, KeySchema.VersionAt(99, row.Key, row.Position), row.ToByteArray());
     }
 
-    private static void Plant(string replica, byte[] key, byte[] value)
+    private static void Plant(string replica, byte[] key, byte[] value) => Plant(replica, _ => key, value);
+
+    internal static void Plant(string replica, Func<MetadataStore, byte[]> keyOf, byte[] value)
     {
         string state = Assert.Single(Directory.GetDirectories(ReplicaFolder.StateOf(replica)));
         using IOrderedKv database = new RocksKvFactory().Open(state, new OrderedKvOptions(WriteAheadLog: false));
 
         // A node may stop before its first flush. Its state is then empty, and needs the schema version that a store writes.
         using var store = new MetadataStore(database);
-        database.Write(new KvBatch().Put(key, value), sync: false);
+        database.Write(new KvBatch().Put(keyOf(store), value), sync: false);
         database.Flush();
     }
 }

@@ -13,17 +13,23 @@ namespace Predastore.Cluster.Tests.Migration;
 /// <summary>A real MinIO, Garage or SeaweedFS, with a loopback address and a folder of its own.</summary>
 internal sealed class OtherStore : IDisposable
 {
-    public const string MinioRoot = "minioadmin", KmsKey = "old-key";
+    public const string MinioRoot = "minioadmin", DefaultSecret = "the-secret-of-the-old-store", KmsKey = "old-key";
+
+    /// <summary>The value of <c>MINIO_KMS_SECRET_KEY</c>.</summary>
+    public static readonly string KmsSecret = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}";
 
     private const string SeaweedRoot = "seaweed";
 
+    // In a container, MinIO refuses peers with loopback addresses. This one exists only in the store's network namespace.
+    private const string PeerAddress = "192.0.2.1";
+
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly TemporaryFolder _folder = new();
-    private Process? _process;
+    private readonly List<Process> _processes = [];
 
     public string KeyId { get; private init; } = MinioRoot;
 
-    public string Secret { get; private init; } = "the-secret-of-the-old-store";
+    public string Secret { get; private init; } = DefaultSecret;
 
     public string Region { get; private init; } = "us-east-1";
 
@@ -60,18 +66,22 @@ internal sealed class OtherStore : IDisposable
     /// <param name="name">The name of the release in <c>scripts/clients.sh</c>.</param>
     /// <param name="more">Further environment variables.</param>
     /// <param name="secondPool">The drives of a second server pool.</param>
+    /// <param name="hosts">The drives of each host of a distributed MinIO, instead of <paramref name="data"/>.</param>
     public static Task<OtherStore> MinioAsync(
         string? data = null, bool tls = false, bool isolated = false, string domain = "", bool kms = true, string name = "minio",
-        Dictionary<string, string>? more = null, string? secondPool = null)
+        Dictionary<string, string>? more = null, string? secondPool = null, string[][]? hosts = null)
     {
         string program = Program(name);
-        return new OtherStore().StartedAsync(isolated, async store =>
+        return new OtherStore().StartedAsync(isolated || hosts is not null, async store =>
         {
+            if (hosts is not null)
+                await NetworkNamespace.RunAsync(store.Namespace!.Enter, $"ip address add {PeerAddress}/32 dev lo");
             Directory.CreateDirectory(store["certs"]);
             if (tls)
-                store.WriteCertificate();
-            string[] words = ["server", "--certs-dir", store["certs"], "--address", $"{store.Host}:9000", data ?? store["data"]];
-            words = secondPool is null ? words : [.. words, secondPool];
+                store.CaFile = WriteCertificate(store["certs"], store.Host);
+            string[] drives = hosts is null
+                ? [data ?? store["data"], .. secondPool is null ? [] : (string[])[secondPool]]
+                : [.. hosts.SelectMany((own, host) => own.Select(drive => $"http://{PeerAddress}:{PortOf(host)}{drive}"))];
             Dictionary<string, string> variables = new(more ?? [])
             {
                 ["MINIO_ROOT_USER"] = store.KeyId,
@@ -81,12 +91,21 @@ internal sealed class OtherStore : IDisposable
                 ["MINIO_UPDATE"] = "off",
             };
             if (kms)
-                variables["MINIO_KMS_SECRET_KEY"] = $"{KmsKey}:{Convert.ToBase64String(new byte[32])}";
+                variables["MINIO_KMS_SECRET_KEY"] = KmsSecret;
 
             // Otherwise MinIO refuses several drives on the root file system.
-            if (data?.Contains("...") == true)
+            if (data?.Contains("...") == true || hosts is not null)
                 variables["MINIO_CI_CD"] = "1";
-            await store.LaunchAsync(program, [.. words, "--console-address", $"{store.Host}:9001"], variables);
+            for (int host = 0; host < (hosts?.Length ?? 1); host++)
+            {
+                string[] addresses =
+                [
+                    "--address", $"{(hosts is null ? store.Host : "")}:{PortOf(host)}",
+                    "--console-address", $"{store.Host}:{PortOf(host) + 1}",
+                ];
+                await store.LaunchAsync(program, ["server", "--certs-dir", store["certs"], .. addresses, .. drives], variables);
+            }
+
             await store.WaitReadyAsync();
         });
     }
@@ -144,6 +163,22 @@ internal sealed class OtherStore : IDisposable
         });
     }
 
+    /// <summary>Writes a self-signed certificate and its key as MinIO names them, and returns the certificate's path.</summary>
+    public static string WriteCertificate(string directory, string address)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=old store", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(IPAddress.Parse(address));
+        request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using X509Certificate2 certificate = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        File.WriteAllText(Path.Join(directory, "public.crt"), certificate.ExportCertificatePem());
+        File.WriteAllText(Path.Join(directory, "private.key"), key.ExportPkcs8PrivateKeyPem());
+        return Path.Join(directory, "public.crt");
+    }
+
     public AmazonS3Client Client() => new(new BasicAWSCredentials(KeyId, Secret), new AmazonS3Config
     {
         ServiceURL = Url,
@@ -164,12 +199,32 @@ internal sealed class OtherStore : IDisposable
             await http.GetStringAsync(new Uri($"http://{Host}:9333/vol/grow?collection={name}&count=7"));
     }
 
+    /// <summary>Runs a script in which <c>mc</c> has the alias <c>old</c>, and returns its output.</summary>
+    public async Task<string> McAsync(string script)
+    {
+        string[] words = ["-ec", $"mc() {{ \"$MC\" --insecure \"$@\"; }}\n{script}"];
+        (int code, string said) = await ClientSpecs.RunAsync("bash", words, this[""], new()
+        {
+            ["MC"] = Program("minio-mc"),
+            ["MC_CONFIG_DIR"] = this["mc"],
+            ["MC_HOST_old"] = Url.Replace("//", $"//{KeyId}:{Secret}@", StringComparison.Ordinal),
+        });
+        Assert.True(code == 0, said);
+        return said;
+    }
+
     public void Stop()
     {
-        _process?.Kill();
-        _process?.WaitForExit(OneServer.Limit);
-        _process?.Dispose();
-        _process = null;
+        while (_processes.Count > 0)
+            StopLastHost();
+    }
+
+    public void StopLastHost()
+    {
+        using Process last = _processes[^1];
+        _processes.Remove(last);
+        last.Kill();
+        last.WaitForExit(OneServer.Limit);
     }
 
     public void Dispose()
@@ -179,6 +234,9 @@ internal sealed class OtherStore : IDisposable
         _folder.Dispose();
         _network.Dispose();
     }
+
+    // MinIO takes all addresses of a machine for one host, so its hosts differ in their ports.
+    private static int PortOf(int host) => 9000 + (2 * host);
 
     private async Task<OtherStore> StartedAsync(bool isolated, Func<OtherStore, Task> start)
     {
@@ -197,13 +255,13 @@ internal sealed class OtherStore : IDisposable
 
     private async Task LaunchAsync(string program, string[] words, Dictionary<string, string> variables)
     {
-        await File.WriteAllTextAsync(this["log"], "");
+        await File.AppendAllTextAsync(this["log"], "");
         var start = new ProcessStartInfo(
-            "sh", ["-c", "exec \"$@\" > \"$0\" 2>&1", this["log"], .. Namespace?.Enter ?? [], program, .. words]);
+            "sh", ["-c", "exec \"$@\" >> \"$0\" 2>&1", this["log"], .. Namespace?.Enter ?? [], program, .. words]);
         start.Environment["HOME"] = _folder.Path;
         foreach ((string name, string value) in variables)
             start.Environment[name] = value;
-        _process = Process.Start(start);
+        _processes.Add(Process.Start(start)!);
 
         // An orphan would keep its port and folder.
         AppDomain.CurrentDomain.ProcessExit += (_, _) => Stop();
@@ -215,7 +273,7 @@ internal sealed class OtherStore : IDisposable
         await Wait.UntilAsync(
             async () =>
             {
-                Assert.False(_process!.HasExited, await File.ReadAllTextAsync(this["log"]));
+                Assert.False(_processes.Exists(process => process.HasExited), await File.ReadAllTextAsync(this["log"]));
                 try
                 {
                     // Garage refuses this path as soon as it serves.
@@ -228,20 +286,6 @@ internal sealed class OtherStore : IDisposable
                 }
             },
             OneServer.Limit, "the old store is ready");
-    }
-
-    private void WriteCertificate()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=old store", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Parse(Host));
-        request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-        using X509Certificate2 certificate = request.CreateSelfSigned(
-            DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        File.WriteAllText(CaFile = this["certs/public.crt"], certificate.ExportCertificatePem());
-        File.WriteAllText(this["certs/private.key"], key.ExportPkcs8PrivateKeyPem());
     }
 
     private sealed class Direct : HttpClientFactory

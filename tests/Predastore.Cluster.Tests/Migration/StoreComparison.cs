@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -16,20 +15,34 @@ internal static class StoreComparison
     public static async Task<int> RequireSameAsync(
         AmazonS3Client old, AmazonS3Client here, string bucket, bool hasVersions = true)
     {
-        List<S3ObjectVersion> there = await ListAsync(old, bucket, hasVersions);
-        Assert.NotEmpty(there);
-        Assert.Equal(there.Select(LineOf), (await ListAsync(here, bucket, hasVersions)).Select(LineOf), StringComparer.Ordinal);
-        if (hasVersions)
-            Assert.Equal(await SettingsAsync(old, bucket), await SettingsAsync(here, bucket));
-        var differences = new ConcurrentQueue<string>();
-        await SourceObjects.EachAsync(there.Where(version => version.IsDeleteMarker != true), async version =>
-        {
-            string[] both = await Task.WhenAll(FieldsAsync(old, bucket, version), FieldsAsync(here, bucket, version));
-            if (both[0] != both[1])
-                differences.Enqueue($"{LineOf(version)}\n  old  {both[0]}\n  here {both[1]}");
-        });
-        Assert.True(differences.IsEmpty, $"{differences.Count} differ:\n{string.Join('\n', differences.Take(5))}");
-        return there.Count;
+        List<string>[] both =
+            await Task.WhenAll(DescribeAsync(old, bucket, hasVersions), DescribeAsync(here, bucket, hasVersions));
+        Assert.True(both[0].Count > 1, $"the bucket {bucket} is empty");
+        RequireSame(both[0], both[1]);
+        return both[0].Count - 1;
+    }
+
+    public static void RequireSame(List<string> old, List<string> here)
+    {
+        string[] differences =
+        [
+            .. old.Except(here).Take(5).Select(line => $"old  {line}"), .. here.Except(old).Take(5)
+                .Select(line => $"here {line}"),
+        ];
+        Assert.True(differences is [], $"{old.Except(here).Count()} of {old.Count} differ:\n{string.Join('\n', differences)}");
+        Assert.Equal(old, here, StringComparer.Ordinal);
+    }
+
+    /// <summary>
+    /// One line with the settings of a bucket, and one for each version and marker, in the order of its listing.
+    /// </summary>
+    public static async Task<List<string>> DescribeAsync(AmazonS3Client s3, string bucket, bool hasVersions = true)
+    {
+        List<S3ObjectVersion> versions = await ListAsync(s3, bucket, hasVersions);
+        string[] lines = new string[versions.Count];
+        await SourceObjects.EachAsync(versions.Index(), async one => lines[one.Index] = $"{bucket}/{LineOf(one.Item)} "
+            + (one.Item.IsDeleteMarker == true ? "" : await FieldsAsync(s3, bucket, one.Item)));
+        return [$"{bucket} {(hasVersions ? await SettingsAsync(s3, bucket) : "")}", .. lines];
     }
 
     public static async Task<List<S3ObjectVersion>> ListAsync(AmazonS3Client s3, string bucket, bool hasVersions = true)

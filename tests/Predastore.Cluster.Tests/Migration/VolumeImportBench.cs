@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Migration;
@@ -19,18 +18,6 @@ public abstract class VolumeImportBench : IDisposable
     {
         Server.Dispose();
         GC.SuppressFinalize(this);
-    }
-
-    private protected static async Task McAsync(OtherStore minio, string script)
-    {
-        string[] words = ["-ec", $"mc() {{ \"$MC\" \"$@\"; }}\n{script}"];
-        (int code, string said) = await ClientSpecs.RunAsync("bash", words, minio[""], new()
-        {
-            ["MC"] = OtherStore.Program("minio-mc"),
-            ["MC_CONFIG_DIR"] = minio["mc"],
-            ["MC_HOST_old"] = minio.Url.Replace("//", $"//{minio.KeyId}:{minio.Secret}@", StringComparison.Ordinal),
-        });
-        Assert.True(code == 0, said);
     }
 
     private protected static Task WaitAsync(string what, Func<Task<bool>> condition)

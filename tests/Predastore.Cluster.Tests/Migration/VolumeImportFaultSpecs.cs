@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using static Predastore.Cluster.Tests.Takeover.MinioDrives;
 
 namespace Predastore.Cluster.Tests.Migration;
 
@@ -32,7 +33,6 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
 
         await RequireUnavailableAsync();
         await Server.WaitForAsync("admin migrate report", "block 1 does not match its bitrot checksum");
-        Assert.Contains("still importing", await Server.TypeAsync("admin node add --node 2", exit: null));
         Assert.Contains("incomplete", await Server.TypeAsync($"admin backup --out {Server["backup"]}"));
         Assert.Contains(Flag, await Server.TypeAsync("admin migrate start --remote minio-volume", exit: null));
         Assert.Contains(Flag, await Server.TypeAsync("admin remote set --name minio-volume --deletes", exit: null));
@@ -64,7 +64,7 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
     [SkippableFact]
     public async Task Import_should_not_merge_permissions_or_overlook_a_bucket()
     {
-        await WithMinioAsync((minio, _) => McAsync(minio, $"mc mb old/files old/gone; mc admin user add old ann {Secret}"));
+        await WithMinioAsync((minio, _) => minio.McAsync($"mc mb old/files old/gone; mc admin user add old ann {Secret}"));
         string[] line = [Server["data"], Flag, Volume];
         await Server.StartAsync(line[0]);
         await Server.TypeAsync("admin user add ann --may-read payroll");
@@ -81,71 +81,79 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
     }
 
     [SkippableFact]
-    public async Task Import_should_not_be_complete_if_the_volume_was_removed_before_its_end()
+    public async Task Import_should_wait_for_a_volume_that_was_removed_before_its_end()
     {
         string part = await WriteDamagedObjectAsync(new string('x', 1 << 20));
         await Server.StartAsync(Server["data"], Flag, Volume);
-        Directory.Delete(Path.Join(Volume, ".minio.sys"), recursive: true);
-        FlipBit(part, 100);
+        Directory.Move(Volume, Server["away"]);
+        Directory.CreateDirectory(Volume);
         await Server.TypeAsync("admin migrate finish --remote minio-volume", exit: null);
 
-        await WaitForLogAsync("may be incomplete", "is complete");
-        Assert.Contains("may be incomplete", Server.Process.Tail);
+        await Server.WaitForAsync("admin migrate status", "mount");
+        Assert.DoesNotContain("is complete", Server.Process.Tail);
+
+        Directory.Delete(Volume);
+        Directory.Move(Server["away"], Volume);
+        FlipBit(part, 100);
+        await Server.TypeAsync("admin migrate finish --remote minio-volume", exit: null);
+        await WaitForLogAsync("is complete");
+        using AmazonS3Client s3 = Server.Client();
+        Assert.Equal(new string('x', 1 << 20), await s3.TextAsync("files", "large"));
     }
 
     [SkippableFact]
-    public async Task Cancelled_import_should_not_keep_the_store_from_growing()
-    {
-        await WriteDamagedObjectAsync(new string('x', 1 << 20));
-        await Server.StartAsync(Server["data"], Flag, Volume);
-        await Server.Process.KillAsync();
-        await Server.StartAsync(Server["data"]);
-        await Server.TypeAsync("admin migrate cancel --remote minio-volume --force");
-
-        Assert.DoesNotContain("still importing", await Server.TypeAsync("admin node add --node 2", exit: null));
-    }
-
-    [SkippableFact]
-    public async Task Unsupported_volume_should_be_refused_before_anything_is_written()
+    public async Task Encrypted_and_compressed_volume_should_be_imported_only_with_its_key()
     {
         using (OtherStore minio = await OtherStore.MinioAsync(Volume))
         {
             using AmazonS3Client old = minio.Client();
-            await McAsync(minio, $"mc mb old/files; mc admin user add old ann {Secret}");
-            await McAsync(minio, "mc admin config set old compression enable=on");
+            await minio.McAsync("mc mb old/files; mc admin config set old compression enable=on");
             await old.WriteAsync("files", "packed.txt", new string('x', 100_000));
             await old.WriteAsync(
                 "files", "secret", "x", put => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AES256);
-            await old.WriteAsync("files", "damaged", "x");
         }
 
-        await RequireRefusedAsync("users and policies .* are encrypted");
-        Directory.Delete(Path.Join(Volume, ".minio.sys/config"), recursive: true);
-        await RequireRefusedAsync("compressed .1 version, such as files/packed.txt. or encrypted .*files/secret");
-        Directory.Delete(Path.Join(Volume, "files/packed.txt"), recursive: true);
-        Directory.Delete(Path.Join(Volume, "files/secret"), recursive: true);
-        FlipBit(Path.Join(Volume, "files/damaged/xl.meta"), 100);
-        await RequireRefusedAsync("damaged/xl.meta .its checksum is wrong");
+        Assert.Matches("MINIO_KMS_SECRET_KEY.*s3d admin migrate", await FailedStartAsync(Volume, Flag, Volume));
+        Assert.Matches("cannot import as it is.*MINIO_KMS_SECRET_KEY", await FailedStartAsync(Volume));
+        Server.Variables["MINIO_KMS_KES_ENDPOINT"] = "https://127.0.0.1:7373";
+        Assert.Contains("cannot import as it is: MINIO_KMS_KES_ENDPOINT is set", await FailedStartAsync(Volume));
+        Server.Variables.Remove("MINIO_KMS_KES_ENDPOINT");
+        Assert.False(Path.Exists(Path.Join(Volume, Store)));
 
-        Directory.Delete(Volume, recursive: true);
-        (await OtherStore.MinioAsync(Server["drive{1...2}"])).Dispose();
-        Directory.Move(Server["drive1"], Volume);
-        await RequireRefusedAsync("one of several drives");
-
-        async Task RequireRefusedAsync(string pattern)
-        {
-            Assert.Matches($"{pattern}.*s3d admin migrate", await FailedStartAsync(Volume, Flag, Volume));
-            Assert.False(Path.Exists(Path.Join(Volume, "_predastore")));
-        }
+        Server.Variables["MINIO_KMS_SECRET_KEY"] = OtherStore.KmsSecret;
+        Assert.Contains($"{Flag} {Volume}", await FailedStartAsync(Volume));
+        await Server.StartAsync(Volume, Flag, Volume);
+        await WaitForLogAsync("is complete");
+        using AmazonS3Client s3 = Server.Client();
+        Assert.Equal(
+            (new string('x', 100_000), "x"), (await s3.TextAsync("files", "packed.txt"), await s3.TextAsync("files", "secret")));
     }
 
     [SkippableFact]
-    public async Task Missing_part_file_should_be_refused_before_anything_is_written()
+    public async Task One_of_several_drives_should_be_refused_before_anything_is_written()
     {
-        File.Delete(await WriteDamagedObjectAsync(new string('x', 1 << 20)));
+        (await OtherStore.MinioAsync(Server["drive{1...2}"], kms: false)).Dispose();
 
-        Assert.Contains("part.1 (it is missing", await FailedStartAsync(Volume, Flag, Volume));
-        Assert.False(Path.Exists(Path.Join(Volume, "_predastore")));
+        Assert.Contains("one of several drives", await FailedStartAsync(Server["drive1"], Flag, Server["drive1"]));
+        Assert.False(Path.Exists(Path.Join(Server["drive1"], Store)));
+    }
+
+    [SkippableFact]
+    public async Task Missing_part_file_should_be_reported_and_keep_the_import_open()
+    {
+        string part = await WriteDamagedObjectAsync(new string('x', (1 << 20) + 1));
+        string[] check = ["server", Volume, Flag, Volume, "--check"];
+        await Server.RunAsync(check);
+        await File.WriteAllBytesAsync(part, (await File.ReadAllBytesAsync(part))[..^1]);
+        Assert.Contains("part.1 is truncated", await Server.RunAsync(check, exit: 3));
+        File.Delete(part);
+        Assert.Contains("part.1", await Server.RunAsync(check, exit: 3));
+
+        await Server.StartAsync(Volume, Flag, Volume);
+
+        await RequireUnavailableAsync();
+        await Server.WaitForAsync("admin migrate report", "part.1");
+        await WaitForLogAsync("cannot finish");
     }
 
     [SkippableFact]
@@ -155,7 +163,7 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         using (OtherStore minio = await OtherStore.MinioAsync(Volume, kms: false, name: "minio-2024"))
         {
             using AmazonS3Client old = minio.Client();
-            await McAsync(minio, "mc mb old/files old/versions; mc version enable old/versions");
+            await minio.McAsync("mc mb old/files old/versions; mc version enable old/versions");
             foreach ((string bucket, int size) in objects)
             {
                 await old.WriteAsync(bucket, $"{size}", new string('x', size));
@@ -190,13 +198,6 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         string part = Directory.GetFiles(Path.Join(Volume, "files"), "part.1", SearchOption.AllDirectories).Single();
         FlipBit(part, 100);
         return part;
-    }
-
-    private static void FlipBit(string file, int offset)
-    {
-        byte[] bytes = File.ReadAllBytes(file);
-        bytes[offset] ^= 1;
-        File.WriteAllBytes(file, bytes);
     }
 
     private async Task RequireUnavailableAsync()

@@ -98,7 +98,7 @@ public sealed class VolumeImportSpecs(ITestOutputHelper output) : VolumeImportBe
         await File.WriteAllTextAsync(minio["policy.json"], """
             {"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::plain/a0"]}]}
             """);
-        await McAsync(minio, $"""
+        await minio.McAsync($"""
             for user in ann bob off; do mc admin user add old $user {Secret}; done
             mc admin policy attach old readonly --user ann
             mc admin user svcacct add old ann --access-key limited --secret-key {Secret} --policy policy.json

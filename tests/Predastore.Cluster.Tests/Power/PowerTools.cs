@@ -58,6 +58,13 @@ public sealed class PowerTools : IDisposable
         return new PowerCut(numbers[0], numbers[1], numbers[2]);
     }
 
+    /// <summary>Keeps all that the dead process has written below a folder, as the machine does after a mere kill.</summary>
+    public static void Forget(string folder)
+    {
+        File.Delete(LogOf(folder));
+        Directory.Delete(LogOf(folder) + ".trash", recursive: true);
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private static string LogOf(string folder) => folder + ".power";

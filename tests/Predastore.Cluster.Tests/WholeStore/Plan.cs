@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Takeover;
 using Predastore.Cluster.Tests.WholeStore.Model;
 
 namespace Predastore.Cluster.Tests.WholeStore;
@@ -10,6 +11,9 @@ internal sealed record Deployment(
     int Hosts, int Disks, PeerRole Peer, string FileSystem, bool HasSmallDisks, bool HasLittleMemory, string? TlsEngine,
     bool UsesHttp2, bool Upgrades)
 {
+    /// <summary>The release of MinIO whose drives the store takes over, or null for empty drives.</summary>
+    public string? Minio { get; init; }
+
     public int DiskMiB => HasSmallDisks ? 400 : 2048;
 
     public IEnumerable<string> Features => new[]
@@ -17,6 +21,7 @@ internal sealed record Deployment(
         Hosts > 1 ? "cluster" : "single server", Disks > 1 ? "several disks" : "one disk", FileSystem,
         Peer == PeerRole.None ? null : $"{Peer}", HasSmallDisks ? "small disks" : null, HasLittleMemory ? "little memory" : null,
         TlsEngine is null ? "HTTP" : $"TLS ({TlsEngine})", UsesHttp2 ? "HTTP/2" : null, Upgrades ? "upgraded" : null,
+        Minio is null ? null : $"takeover of {Minio}",
     }.OfType<string>();
 
     public static Deployment Of(Random random)
@@ -42,6 +47,9 @@ internal sealed record Step(int Number, Operation Operation);
 /// <summary>What a seed does. It uses only some of the operations, because one can hide the faults of another.</summary>
 internal sealed record Plan(long Seed, Deployment Deployment, IReadOnlyList<Step> Steps)
 {
+    /// <summary>The multiples of this are takeovers, so that even a short series of seeds has one.</summary>
+    public const int TakeoverInterval = 6;
+
     /// <summary>When the remaining steps are left out, and the last checks begin.</summary>
     public DateTime End { get; init; } = DateTime.MaxValue;
 
@@ -49,6 +57,13 @@ internal sealed record Plan(long Seed, Deployment Deployment, IReadOnlyList<Step
     {
         Random random = Seeded.From(seed);
         var deployment = Deployment.Of(random);
+        if (seed % TakeoverInterval == 0)
+        {
+            // The release of 2023 wants 2 GiB of free space for an upload of unknown size.
+            string release = random.Of(MinioLayout.Newest, deployment.HasSmallDisks ? MinioLayout.Newest : MinioLayout.Of2023);
+            deployment = deployment with { Minio = release, Upgrades = false };
+        }
+
         int share = random.Of(30, 50, 70), count = random.Of(80, 140, 200);
         Operation[] chosen =
         [

@@ -48,6 +48,9 @@ internal sealed class Run
 
     public Observer Observer => new(Gateway, Model);
 
+    /// <summary>MinIO's files, from the start of a takeover until they are all converted.</summary>
+    public MinioFiles? Minio { get; set; }
+
     /// <summary>The dice of the running step.</summary>
     public Random Random { get; private set; }
 
@@ -144,10 +147,14 @@ internal sealed class Run
     private async Task SetUpAsync()
     {
         await Machines.SetUpAsync();
+        if (Deployment.Minio is not null)
+            await MinioWrites.FillDrivesAsync(this);
         await Task.WhenAll(new[] { Gateway, Peer }.OfType<Gateway>().Select(async gateway =>
         {
             foreach (Member host in gateway.Site.Hosts)
                 await gateway.Site.StartAsync(host);
+            if (gateway.Site.ImportsMinio)
+                await TakeoverSteps.BeginAsync(this);
             await gateway.HealAsync();
             await Finding.UnlessWithinAsync(60, "a new store does not raise its feature level", async ()
                 => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
@@ -158,7 +165,8 @@ internal sealed class Run
         }));
         await BucketSteps.CreateScratchAsync(this, Racers.Bucket);
         await Gateway.MustAsync(Health.ProbeUpload("probe"));
-        await BucketSteps.CreateAsync(this, new Bucket("first"));
+        if (Deployment.Minio is null)
+            await BucketSteps.CreateAsync(this, new Bucket("first"));
         await BucketSteps.CreateAsync(this);
         await PeerSteps.ConnectAsync(this);
     }

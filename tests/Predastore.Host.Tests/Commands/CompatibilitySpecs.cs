@@ -39,8 +39,11 @@ public sealed class CompatibilitySpecs
                 ParseResult result = root.Parse([.. option.Command.Split(' ').Skip(1), .. words]);
                 Assert.Empty(result.Errors);
                 Assert.Equal(option.Command.Split(' ').Length, Depth(result.CommandResult));
+
+                // Its value has become optional, and is still taken.
+                string arity = name == "--import-minio" ? "0..1" : option.Arity;
                 if (name != InterfaceLists.None)
-                    Assert.Equal(option.Arity, ArityOf(result.CommandResult.Command, name, position));
+                    Assert.Equal(arity, ArityOf(result.CommandResult.Command, name, position));
             });
         });
     }

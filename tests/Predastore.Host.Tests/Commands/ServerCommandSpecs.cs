@@ -25,8 +25,8 @@ public sealed class ServerCommandSpecs : FolderSpecs
     [InlineData("new --metadata-dir minio/ssd", "", "would be a bucket of MinIO")]
     [InlineData("new --index-dir minio/ssd", "", "would be a bucket of MinIO")]
     [InlineData("single", "", "run 's3d server' with --import-minio")]
-    [InlineData("drive{1...2}", "", "one of several drives of a MinIO, which cannot be imported; start s3d on an empty")]
-    [InlineData("drive{1...2} --import-minio drive1", "", "one of several drives")]
+    [InlineData("drive{1...2}", "", "end the command line with --import-minio without a value")]
+    [InlineData("drive{1...2} --import-minio drive1", "", "--import-minio without a value")]
     [InlineData("drive1 single --import-minio drive1", "", "omit this directory")]
     [InlineData("other", "", "contains PG_VERSION")]
     [InlineData("new new", "", "twice")]
@@ -62,13 +62,14 @@ public sealed class ServerCommandSpecs : FolderSpecs
     [InlineData("new", "S3D_CORS_ORIGINS=app", "S3D_CORS_ORIGINS")]
     public async Task Bad_input_should_get_one_line_and_change_nothing(string words, string variables, string why)
     {
+        const string Pair = "'drive1','drive2'";
         Temp.Write("file", "");
         Directory.CreateDirectory(Temp["minio/.minio.sys"]);
         Directory.CreateSymbolicLink(Temp["link"], Directory.CreateDirectory(Temp["minio/photos"]).FullName);
-        foreach ((string drive, string set) in new[] { ("single", "'a'"), ("drive1", "'a','b'"), ("drive2", "'a','b'") })
+        foreach ((string drive, string set) in new[] { ("single", "'single'"), ("drive1", Pair), ("drive2", Pair) })
         {
             Directory.CreateDirectory(Temp[$"{drive}/.minio.sys"]);
-            string format = $"{{'format':'xl','id':'{Guid.Empty}','xl':{{'sets':[[{set}]]}}}}";
+            string format = $"{{'format':'xl','id':'{Guid.Empty}','xl':{{'this':'{drive}','sets':[[{set}]]}}}}";
             Temp.Write($"{drive}/.minio.sys/format.json", format.Replace('\'', '"'));
         }
 

@@ -17,6 +17,19 @@ internal static class Helm
             .Select(line => line.Value).Distinct().Select(line => line.Split(": "))
             .ToDictionary(entry => entry[0], entry => Convert.FromBase64String(entry[1]));
 
+    public static void WriteSecrets(TempFolder temp, string manifests)
+    {
+        foreach ((string name, byte[] content) in SecretEntries(manifests))
+        {
+            File.WriteAllBytes(temp[name], content);
+            File.SetUnixFileMode(temp[name], UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        }
+    }
+
+    /// <summary>The manifests that one template has rendered.</summary>
+    public static string From(string template, string manifests) => string.Concat(manifests.Split("\n---")
+        .Where(one => one.Contains($"# Source: predastore/templates/{template}.yaml\n", StringComparison.Ordinal)));
+
     public static async Task<string> TemplateAsync(int exitCode, params string[] flags)
     {
         string? helm = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

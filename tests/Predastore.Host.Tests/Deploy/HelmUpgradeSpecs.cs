@@ -6,7 +6,7 @@ namespace Predastore.Host.Tests.Deploy;
 
 /// <summary>The chart compares its values with the installed release, which a fake Kubernetes API server holds.</summary>
 [Trait("Tier", "CI")]
-public sealed class HelmUpgradeSpecs
+public sealed partial class HelmUpgradeSpecs
 {
     private const string StatefulSetPath = "/apis/apps/v1/namespaces/default/statefulsets/s3-predastore";
     private const string SecretsPath = "/api/v1/namespaces/default/secrets";
@@ -16,7 +16,7 @@ public sealed class HelmUpgradeSpecs
         ["/version"] = """{"major": "1", "minor": "30", "gitVersion": "v1.30.0"}""",
         ["/api"] = """{"versions": ["v1"]}""",
         ["/apis"] = Groups("apps", "policy", "rbac.authorization.k8s.io"),
-        ["/api/v1"] = Resources("Secret", "Service", "ServiceAccount", "PersistentVolumeClaim"),
+        ["/api/v1"] = Resources("Secret", "Service", "ServiceAccount", "PersistentVolumeClaim", "Pod"),
         ["/apis/apps/v1"] = Resources("StatefulSet", "Deployment"),
         ["/apis/policy/v1"] = Resources("PodDisruptionBudget"),
         ["/apis/rbac.authorization.k8s.io/v1"] = Resources("Role", "RoleBinding"),

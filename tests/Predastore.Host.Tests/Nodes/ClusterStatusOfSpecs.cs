@@ -44,10 +44,27 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
     [InlineData(false, true, ClusterHealth.Degraded, "Uploads fail until the leader has heard")]
     public void Health_should_be_degraded_while_the_leader_refuses_uploads(bool isFull, bool refuses, string health, string text)
     {
-        (Reports[2].Replica.Full, Reports[1].Replica.OthersFull) = (isFull, refuses);
+        (Reports[2].Replica.Full, Reports[1].Replica.RefusesGrowth) = (isFull, refuses);
 
         Assert.Equal(health, Make().Health);
         Assert.StartsWith(text, Assert.Single(Make().Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, "quorum-lost")]
+    [InlineData(2, "metadata-command-fails")]
+    public void Failing_command_should_ask_for_a_recovery_only_if_no_quorum_is_left_to_start(uint failing, string cause)
+    {
+        Rows = null;
+        Reports.Remove(3);
+        for (uint node = 1; node <= failing; node++)
+        {
+            Reports[node] = Report(node, "recovering", incarnation: node);
+            Reports[node].Replica.Reason = Reports[node].Replica.ApplyFailure = "it cannot apply the log";
+        }
+
+        Assert.Equal(cause, Make().Problems![0].Code);
+        Assert.Single(Make().Problems!, one => one is { Severity: ClusterHealth.Down, Cause: null });
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
-using Predastore.Http.Migration;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
@@ -81,7 +80,7 @@ public sealed class LeadingSlashSpecs : DoorSpecs
         Assert.Contains("'/k'", refusal.Message, StringComparison.Ordinal);
     }
 
-    private Task<SlashSetting> SetAsync(bool drop) => new MigrationAdmin(_door.Gate, WireDoor.Main.Account.Id).Actions()
+    private Task<SlashSetting> SetAsync(bool drop) => MigrationAdmins.Of(_door.Gate, WireDoor.Main.Account.Id)
         .AskAsync(MigrationActions.Slashes, new SlashChange(_bucket, drop));
 
     private S3Call Call(string method, string key, string body = "")

@@ -177,7 +177,7 @@ public sealed class MigrationJobSpecs
     {
         await using MigratingGateway gateway = await MigratingGateway.StartAsync();
         for (int i = 0; i < 10; i++)
-            gateway.PutInSource($"k{i}", isNull: true, new string('x', 1000));
+            gateway.PutInSource($"k{i}", isNull: true, [.. Enumerable.Repeat(new string('x', 1000), i + 1)]);
         await gateway.ChangeAsync(new ChangeMove { BytesPerSecond = 100 });
         await gateway.WalkAsync();
         Task filling = gateway.FillAsync();

@@ -25,4 +25,21 @@ public sealed class MigrationViewsSpecs
         };
         Assert.Equal(seconds, MigrationViews.StatusOf([move], 10_000, []).SecondsLeft);
     }
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(VerifyStage.VerifyHistory)]
+    [InlineData(VerifyStage.VerifyDone)]
+    public void Listed_bucket_should_be_shown_as_verifying_until_it_can_be_reclaimed(VerifyStage? stage)
+    {
+        var migration = new MigrationRow
+        {
+            Move = new BucketMigration { Phase = MigrationPhase.CutOver },
+            Scans = 1,
+            Reconciled = true,
+            Verification = stage is { } known ? new Verification { Stage = known } : null,
+        };
+
+        Assert.Equal(migration.WhyNotReclaimable is not null, MigrationViews.BucketOf(migration, 0).Verifying);
+    }
 }

@@ -4,7 +4,6 @@ using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
@@ -122,7 +121,7 @@ public sealed class OtherSourceSpecs
         await using WireDoor gateway = await WireDoor.StartAsync();
         AdminAction[] actions =
             [.. new RemoteAdmin(gateway.Gate, new ReplicationPeers(gateway.Gate.Masters, gateway.Gate.Time).TestKeyAsync)
-                .Actions(), .. new MigrationAdmin(gateway.Gate, WireDoor.Main.Account.Id).Actions()];
+                .Actions(), .. MigrationAdmins.Of(gateway.Gate, WireDoor.Main.Account.Id)];
         await actions.AskAsync(
             RemoteActions.Set, new RemoteChange("old", store.Address, "key", "secret") { PlainHttp = true, SkipTest = true });
         var start = new MigrationStart("old", ["photos"]) { NoUsers = true };

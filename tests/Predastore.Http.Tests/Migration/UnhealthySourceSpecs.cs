@@ -3,7 +3,6 @@ using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
@@ -120,7 +119,7 @@ public sealed class UnhealthySourceSpecs
         AdminAction[] actions =
         [
             .. new RemoteAdmin(gateway.Gate, peers.TestKeyAsync).Actions(),
-            .. new MigrationAdmin(gateway.Gate, WireDoor.Main.Account.Id).Actions(),
+            .. MigrationAdmins.Of(gateway.Gate, WireDoor.Main.Account.Id),
         ];
         await actions.AskAsync(
             RemoteActions.Set, new RemoteChange("old", store.Address, "key", "secret") { PlainHttp = true, SkipTest = true });

@@ -2,11 +2,11 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Door;
+using Predastore.Http.Tests.Migration;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
 
@@ -105,7 +105,7 @@ public sealed class RemoteAdminSpecs : DoorSpecs
 
     private Task<TAnswer> AskAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request)
         => new RemoteAdmin(_door.Gate, new ReplicationPeers(_door.Gate.Masters, _door.Gate.Time).TestKeyAsync).Actions()
-            .Concat(new MigrationAdmin(_door.Gate, Allowed.Account!).Actions())
+            .Concat(MigrationAdmins.Of(_door.Gate, Allowed.Account!))
             .AskAsync(contract, request);
 
     private async Task RefusedAsync<TRequest, TAnswer>(AdminContract<TRequest, TAnswer> contract, TRequest request, string words)

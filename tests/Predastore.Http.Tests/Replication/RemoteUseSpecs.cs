@@ -4,10 +4,10 @@ using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Auth;
-using Predastore.Http.Migration;
 using Predastore.Http.Remotes;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Iam;
+using Predastore.Http.Tests.Migration;
 using static Predastore.Http.Tests.Iam.IamCast;
 
 namespace Predastore.Http.Tests.Replication;
@@ -43,8 +43,8 @@ public sealed class RemoteUseSpecs(IamDoor door) : IClassFixture<IamDoor>
         await Actions.AskAsync(RemoteActions.Remove, new RemoteName("old"));
         await SetAsLesserAsync(Remote("old", "key"));
 
-        AdminException error = await Assert.ThrowsAsync<AdminException>(() => new MigrationAdmin(door.Door.Gate, MainAccount)
-            .Actions().AskAsync(MigrationActions.Start, new MigrationStart { Remote = "old" }));
+        AdminException error = await Assert.ThrowsAsync<AdminException>(() => MigrationAdmins.Of(door.Door.Gate, MainAccount)
+            .AskAsync(MigrationActions.Start, new MigrationStart { Remote = "old" }));
         Assert.Contains("may not start migrations", error.Message, StringComparison.Ordinal);
     }
 

@@ -88,6 +88,8 @@ internal sealed partial record ClusterSettings
             PlantedBug.LoneMarkerExpiredEarly => CalmMove(drawn),
             PlantedBug.HeadersNotReadAgain or PlantedBug.UnknownLockIgnored => CalmMove(drawn) with { MoveJobMs = 200_000 },
             PlantedBug.StaleListingMerged => CalmMove(drawn) with { MoveJobMs = 100, OldSlowPerMille = 400 },
+            PlantedBug.UncopiedKeyReclaimed => CalmReclaim(drawn, new() { IsFull = true }),
+            PlantedBug.ReclaimedKeyFollowed => CalmReclaim(drawn, new() { IsFull = true, HiddenKey = HiddenKeyFate.Uncovered }),
             PlantedBug.BucketGenerationIgnored or PlantedBug.SharedPartNotCounted => drawn with { RaisePerMille = 0 },
             PlantedBug.ReturnedDiskNotHealed => Returning(drawn with { Troubles = [], TroubleMs = soon, RaisePerMille = 0 }),
             _ => drawn,
@@ -103,6 +105,9 @@ internal sealed partial record ClusterSettings
     };
 
     private static ClusterSettings CalmMove(ClusterSettings drawn) => Moving(drawn with { Troubles = [], LossPerMille = 0 });
+
+    private static ClusterSettings CalmReclaim(ClusterSettings drawn, ReclaimPlan plan)
+        => Reclaiming(CalmMove(drawn)) with { Reclaim = plan };
 
     private static ClusterSettings Grouped(ClusterSettings drawn) => drawn with { Nodes = Math.Max(3, drawn.Nodes), Replicas = Math.Max(3, drawn.Replicas) };
 

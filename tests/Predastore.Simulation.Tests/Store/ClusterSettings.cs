@@ -78,6 +78,11 @@ internal sealed partial record ClusterSettings
     /// <summary>Two buckets move in from another store.</summary>
     public bool Moves { get; init; }
 
+    /// <summary>How the keys of the migration are deleted at its source; null if they stay there.</summary>
+    public ReclaimPlan? Reclaim { get; init; }
+
+    public bool Reclaims => Reclaim is not null;
+
     /// <summary>The longest pause between two rounds of a job of the move.</summary>
     public int MoveJobMs { get; init; }
 
@@ -156,7 +161,7 @@ internal sealed partial record ClusterSettings
     {
         var random = new SimRandom(~drawn.Seed);
         Trouble[] changes = [.. Changes.Where(_ => random.Chance(300))];
-        if (drawn.Bug.Length > 0)
+        if (drawn.Bug is not ("" or nameof(Reclaims)))
             return drawn;
         if (changes.Length > 0)
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. changes], TroubledMs = 80_000 };
@@ -164,6 +169,8 @@ internal sealed partial record ClusterSettings
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. LinkFaults.All], HasImpatientClients = true };
         if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
             drawn = drawn with { HasLargeObjects = true };
+        if (drawn.Seed % 16 == 2 || drawn.Bug == nameof(Reclaims))
+            return Reclaiming(drawn);
         if (drawn.Seed % 8 == 3 || SeedRunner.Number("PREDA_REWIND") == 1)
             return drawn with { HasRewind = true, RaisePerMille = random.Next(200) };
         if (drawn.Seed % 8 == 2)
@@ -200,6 +207,10 @@ internal sealed partial record ClusterSettings
     private static ClusterSettings Moving(ClusterSettings drawn)
         => drawn with { Moves = true, Clients = 2, Operations = 40, MoveJobMs = drawn.Keys % 2 == 0 ? 2000 : 20_000 };
 
+    // The consent needs a verified listing, and should come while the faults last.
+    private static ClusterSettings Reclaiming(ClusterSettings drawn)
+        => Moving(drawn) with { Reclaim = ReclaimPlan.Draw(drawn.Seed), MoveJobMs = 2000 };
+
     // The node is away twice: for the exchange, and for the return.
     private static ClusterSettings Returning(ClusterSettings drawn) => drawn with
     {
@@ -215,7 +226,8 @@ internal sealed partial record ClusterSettings
         + $"log {CompactEntries}+{CompactTail}, maintenance {MaintenanceMs}/{OrphanRounds}, until {TroubledMs}"
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
         + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "")
-        + (HasImpatientClients ? ", impatient clients" : "") + (Drive is null ? "" : $", {Drive}");
+        + (HasImpatientClients ? ", impatient clients" : "") + (Drive is null ? "" : $", {Drive}")
+        + (Reclaim is null ? "" : $", {Reclaim}");
 }
 
 /// <summary>Kinds of faults.</summary>

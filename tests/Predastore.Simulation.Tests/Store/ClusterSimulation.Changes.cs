@@ -13,6 +13,7 @@ internal sealed partial class ClusterSimulation
     private const int ExchangeMs = 40_000;
 
     private readonly HashSet<(ShardKey Shard, uint StorageId)> _lost = [];
+    private int _removedDisks;
 
     private void ExchangeDisk(SimHost host)
     {
@@ -42,6 +43,7 @@ internal sealed partial class ClusterSimulation
             return null;
 
         Kill(host, reset: true, losePower: true);
+        _removedDisks++;
         _lost.UnionWith(shards.Select(shard => (shard.Key, id)));
         var removed = new RemovedDisk(host.Disks[id], host.Uuids[id], _kept.Where(k => k.Key.StorageId == id).ToDictionary());
         foreach (var kept in removed.Kept.Keys)

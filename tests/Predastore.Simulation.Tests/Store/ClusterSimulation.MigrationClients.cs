@@ -20,14 +20,16 @@ internal sealed partial class ClusterSimulation
         Done = (Done.Definite, Done.All + 1);
         IObjectStore store = MoverOf(gate).Store;
         string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
-        SourceEntry[] versions = [.. _old.Of(Locked, key)];
+        if (key == HiddenKey && _sparesHiddenKey)
+            return Task.CompletedTask;
+        SourceEntry[] versions = [.. Migrated.Of(Locked, key)];
         SourceEntry? some = versions.Length > 0 ? _moveRandom.Pick(versions) : null;
         return (_isCut ? _moveRandom.Next(100) : 0) switch
         {
             < 25 => GetMovedAsync(gate, store, bucket, key),
             < 35 => PutMovedAsync(gate, store, bucket, key, null),
             < 42 => PutMovedAsync(gate, store, bucket, key, new Preconditions { IfNoneMatchAny = true }),
-            < 50 when _old.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..]
+            < 50 when Migrated.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..]
                 => PutMovedAsync(gate, store, bucket, key, new Preconditions { IfMatch = { current.Listed.Etag } }),
             < 62 => RecordAsync(
                 gate, NameOf(bucket, key), Clock.Now, KeyAction.Delete, null, null, false,

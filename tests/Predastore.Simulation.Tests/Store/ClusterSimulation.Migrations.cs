@@ -17,26 +17,35 @@ internal sealed partial class ClusterSimulation
     private const string Plain = "moved-plain";
     private const string Locked = "moved-locked";
     private const string LateKey = "late";
+    private const string HiddenKey = "a/x";
     private const int MoveEndMsMax = 240_000;
     private static readonly string[] MovedBuckets = [Plain, Locked];
 
     private readonly SourceBuckets _old = new();
     private readonly Dictionary<SimProcess, MigrationService> _movers = [];
     private SimRandom _moveRandom = null!;
+    private SourceBuckets? _beforeReclaim;
     private long _oldAwayUntil;
     private bool _isCut;
     private bool _wroteLate;
 
+    // What the source would have if nothing were deleted there.
+    private SourceBuckets Migrated => _beforeReclaim ?? _old;
+
+    // A deletion at the source takes a version for a late write if its time is after the cutover.
+    private long SourceStartMs => Settings.Reclaims ? 1_600_000_000_000 : 2_000_000_000_000;
+
     // The last one is hidden while the first exists.
     private static string[] MovedKeys(string bucket)
-        => bucket == Plain ? ["a", "b", "d/1", "d/2", "e", "a/x"] : ["a", "b", "d/1", "d/2", "e"];
+        => bucket == Plain ? ["a", "b", "d/1", "d/2", "e", HiddenKey] : ["a", "b", "d/1", "d/2", "e"];
 
-    private static string NameOf(string bucket, string key) => key == "a/x" ? $"hidden {bucket}/{key}" : $"{bucket}/{key}";
+    private static string NameOf(string bucket, string key) => key == HiddenKey ? $"hidden {bucket}/{key}" : $"{bucket}/{key}";
 
     private async Task PrepareMoveAsync(SimProcess first)
     {
         _moveRandom = new SimRandom(Settings.Seed ^ 0x6d6f7665);
         _old.PageMax = _moveRandom.Chance(500) ? 2 + _moveRandom.Next(5) : 1000;
+        _old.RoundsTimes = Settings.Reclaim?.RoundsTimes == true;
         for (uint level = 2; level <= FeatureLevels.Max;)
             level += (await RaiseAsync(first, level)).Code == ResultCode.ResultOk ? 1u : 0;
         await first.Store.ExecuteAsync(new Command { PutRemote = new RemoteRow { Name = "old" } }, CancellationToken.None);
@@ -76,6 +85,9 @@ internal sealed partial class ClusterSimulation
                 Settings.MoveJobMs, () => !AllMoves(move => move.Move.Phase == MigrationPhase.Done),
                 gate => MoverOf(gate).Jobs[job].Round(new JobRound(CancellationToken.None))));
         }
+
+        if (Settings.Reclaims)
+            StartReclaim();
     }
 
     private async Task RepeatAsync(int pauseMsMax, Func<bool> goesOn, Func<SimProcess, Task> work)
@@ -95,7 +107,9 @@ internal sealed partial class ClusterSimulation
 
     private async Task OperatorAsync()
     {
-        for (long cutAt = Clock.Now + _moveRandom.Next(Settings.TroubledMs * 2 / 3); Clock.Now < cutAt;)
+        // The deletion at the source should meet the faults too.
+        int cutMsMax = Settings.Reclaims ? Settings.TroubledMs / 6 : Settings.TroubledMs * 2 / 3;
+        for (long cutAt = Clock.Now + _moveRandom.Next(cutMsMax); Clock.Now < cutAt;)
         {
             ChangeSource();
             await Clock.DelayAsync(1 + _moveRandom.Next(600));
@@ -108,27 +122,35 @@ internal sealed partial class ClusterSimulation
             await Clock.DelayAsync(1);
         }
 
+        if (Settings.Reclaims)
+            await PrepareReclaimAsync();
         await ChangeMovesAsync(new ChangeMove { Cut = true });
         _isCut = true;
+        await (Settings.Reclaims ? Task.WhenAll(MovedBuckets.Select(ReclaimAsync)) : FinishAsync());
+    }
+
+    private async Task FinishAsync()
+    {
         while (_working)
             await Clock.DelayAsync(500);
 
         // The operator passes the list of hidden keys.
-        bool isRead = false;
-        await RepeatAsync(500, () => !isRead, async gate =>
-        {
-            var query = new Query { GetVersion = new GetVersion { Bucket = Plain, Key = "a/x" } };
-            await MoverOf(gate).Store.QueryAsync(query, CancellationToken.None);
-            isRead |= gate.Acts;
-        });
+        await ReadHiddenKeyAsync();
         await RepeatAsync(500, () => !AllMoves(move => move.Reconciled), _ => Task.CompletedTask);
         if (_wroteLate = _moveRandom.Chance(300))
             _old.Put(Locked, LateKey, isNull: false, 2_000_000_000_000 + Clock.Now, BodyOf());
-
-        // After the migration the rule would rightly remove lone markers, which the last check expects.
-        await ExecuteSurelyAsync(
-            new Command { UpdateBucket = new UpdateBucket { Name = Locked, DeleteDocuments = { LifecycleOf.RulesDocument } } });
         await ChangeMovesAsync(new ChangeMove { Finish = true });
+    }
+
+    private Task ReadHiddenKeyAsync()
+    {
+        bool isRead = false;
+        return RepeatAsync(500, () => !isRead, async gate =>
+        {
+            var query = new Query { GetVersion = new GetVersion { Bucket = Plain, Key = HiddenKey } };
+            await MoverOf(gate).Store.QueryAsync(query, CancellationToken.None);
+            isRead |= gate.Acts;
+        });
     }
 
     private async Task ChangeMovesAsync(ChangeMove change)
@@ -152,7 +174,7 @@ internal sealed partial class ClusterSimulation
     {
         string bucket = _moveRandom.Pick(MovedBuckets), key = _moveRandom.Pick(MovedKeys(bucket));
         List<SourceEntry> versions = _old.Of(bucket, key);
-        long timeMs = 2_000_000_000_000 + (_moveRandom.Chance(300) ? _moveRandom.Next(3) : Clock.Now);
+        long timeMs = SourceStartMs + (_moveRandom.Chance(300) ? _moveRandom.Next(3) : Clock.Now);
         SourceEntry? some = versions.Count > 0 ? _moveRandom.Pick(versions) : null;
         switch (_moveRandom.Next(10))
         {
@@ -161,8 +183,10 @@ internal sealed partial class ClusterSimulation
                     [.. Enumerable.Range(0, _moveRandom.Chance(250) ? 2 + _moveRandom.Next(2) : 1).Select(_ => BodyOf())];
                 if (parts.Length > 1)
                     _bodies.Join("old", parts);
-                _old.Put(bucket, key, bucket == Plain, timeMs, parts).Headers.LegalHold = bucket == Locked
-                    && _moveRandom.Chance(500);
+                SourceEntry written = _old.Put(bucket, key, bucket == Plain, timeMs, parts);
+                written.Headers.LegalHold = bucket == Locked && _moveRandom.Chance(500);
+                written.HasOpaqueEtag = Settings.Reclaims && _moveRandom.Chance(300);
+                written.Listed.StoredSize = Settings.Reclaims && _moveRandom.Chance(300) ? written.Listed.Size / 2 : 0;
                 break;
             case < 5 when bucket == Locked:
                 _old.Put(bucket, key, isNull: false, timeMs);
@@ -179,7 +203,12 @@ internal sealed partial class ClusterSimulation
                 return;
         }
 
-        string? etag = versions.FirstOrDefault() is { Listed.DeleteMarker: false } current ? current.Listed.Etag : null;
+        RecordInSource(bucket, key);
+    }
+
+    private void RecordInSource(string bucket, string key)
+    {
+        string? etag = _old.Of(bucket, key) is [{ Listed.DeleteMarker: false } current, ..] ? current.Listed.Etag : null;
         History.Add(NameOf(bucket, key), Clock.Now, Clock.Now,
             new KeyOperation(etag is null ? KeyAction.Delete : KeyAction.Write, KeyOutcome.Done, etag));
     }
@@ -195,7 +224,15 @@ internal sealed partial class ClusterSimulation
     {
         if (_movers.TryGetValue(gate, out MigrationService? mover))
             return mover;
-        var old = new ModelMigrationSource(_old, async () =>
+        SimMigrationCluster? cluster = Settings.Reclaim is { } plan ? new(gate, this, Reclaims, plan) : null;
+        var old = new ModelMigrationSource(_old, TravelAsync)
+        {
+            Amend = key => key with { Files = ShardFaults },
+            Deleting = (migration, key) => OnDeleting(cluster!, migration, key),
+        };
+        return _movers[gate] = new MigrationService(gate.Store, _ => old, gate.Time, cluster: cluster);
+
+        async Task TravelAsync()
         {
             bool isSlow = !_healed && _moveRandom.Chance(_isCut ? 40 : Settings.OldSlowPerMille);
             await Task.Delay(TimeSpan.FromMilliseconds(1 + _moveRandom.Next(isSlow ? 8000 : 30)), gate.Time);
@@ -203,14 +240,31 @@ internal sealed partial class ClusterSimulation
                 _oldAwayUntil = Clock.Now + _moveRandom.Next(4000);
             if (!_healed && Clock.Now < _oldAwayUntil)
                 throw new RemoteStoreException(RemoteStoreFault.Unusable, "The old store is away.");
-        });
-        return _movers[gate] = new MigrationService(gate.Store, _ => old, gate.Time);
+        }
     }
 
     private List<MigrationRow> MovesOf() => [.. Newest()!.Machine.Peek(new Query { ListMoves = new ListMoves() }).Moves.Moves];
 
     // A replica that has just started may not have applied their beginning.
     private bool AllMoves(Func<MigrationRow, bool> holds) => MovesOf().Count(holds) == MovedBuckets.Length;
+
+    // A delete marker may expire only when no older version can still arrive. Only the lifecycle rule sends preconditions.
+    private void CheckExpired(DeleteVersions delete, CommandResult result, SimReplica replica)
+    {
+        foreach ((DeleteItem item, DeleteResult outcome) in delete.Items.Zip(result.Deletes))
+        {
+            if (item.Preconditions is null || outcome.Code != ResultCode.ResultOk)
+                continue;
+            MigrationRow migration = replica.Machine.Peek(new Query { ListMoves = new() { Bucket = Locked } }).Moves.Moves[0];
+            InvariantException.Check(
+                migration is { HasAllVersions: true } or { Move.Phase: > MigrationPhase.CutOver },
+                $"the marker {item.VersionId} of {item.Key} has expired before the verification: {migration}");
+            _deletedIds[item.VersionId] = true;
+            InvariantException.Check(
+                Migrated.Of(Locked, item.Key).All(entry => _deletedIds.ContainsKey(entry.Listed.Id)),
+                $"the marker {item.VersionId} of {item.Key} has expired, although it hides a version");
+        }
+    }
 
     // The source is gone, and the buckets have all that it had, but what clients have deleted here.
     private void CheckMoved()
@@ -221,20 +275,15 @@ internal sealed partial class ClusterSimulation
         InvariantException.Check(HasEnded(), $"the move does not end: {string.Join(' ', MovesOf())}");
         MigrationNote[] notes = [.. MovedBuckets.SelectMany(bucket
             => Newest()!.Machine.Peek(new Query { ListMoveNotes = new ListMoveNotes { Bucket = bucket } }).Moves.Notes)];
-        InvariantException.Check(
-            _wroteLate ? notes is [{ Key: LateKey, Kind: NoteKind.NoteLateWrite }] : notes.Length == 0,
-            $"the report of the move is wrong: {string.Join(' ', notes.AsEnumerable())}");
-
-        InvariantException.Check(
-            AllMoves(move => move.Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: 0 } pass
-                && pass.Objects == pass.Same + pass.Superseded
-                && pass.Objects == _old.CurrentCount(move.Bucket)),
-            $"the verification has miscounted: {string.Join(' ', MovesOf())}");
+        if (Settings.Reclaims)
+            CheckReclaimed(notes);
+        else
+            CheckVerified(notes);
 
         var list = new ListVersions { Bucket = Locked, AllVersions = true, Limit = 1000 };
         VersionRow[] rows = [.. Newest()!.Machine.Peek(new Query { ListVersions = list }).Entries.Select(entry => entry.Version)
             .Where(row => Stamp.IsImported(row.Position))];
-        SourceEntry[] wanted = [.. _old.All(Locked).Where(entry => !_deletedIds.TryGetValue(entry.Listed.Id, out bool isSure)
+        SourceEntry[] wanted = [.. Migrated.All(Locked).Where(entry => !_deletedIds.TryGetValue(entry.Listed.Id, out bool isSure)
             || (!isSure && rows.Any(row => row.ForeignId == entry.Listed.Id)))];
         InvariantException.Check(
             rows.Select(row => row.ForeignId).SequenceEqual(wanted.Select(entry => entry.Listed.Id)),
@@ -253,6 +302,18 @@ internal sealed partial class ClusterSimulation
         InvariantException.Check(
             reads.All(read => read.IsCompletedSuccessfully),
                 $"a moved object cannot be read: {reads.FirstOrDefault(read => read.IsFaulted)?.Exception}");
+    }
+
+    private void CheckVerified(MigrationNote[] notes)
+    {
+        InvariantException.Check(
+            _wroteLate ? notes is [{ Key: LateKey, Kind: NoteKind.NoteLateWrite }] : notes.Length == 0,
+            $"the report of the move is wrong: {string.Join(' ', notes.AsEnumerable())}");
+        InvariantException.Check(
+            AllMoves(move => move.Verification is { Final: true, Stage: VerifyStage.VerifyDone, Mismatches: 0 } pass
+                && pass.Objects == pass.Same + pass.Superseded
+                && pass.Objects == _old.CurrentCount(move.Bucket)),
+            $"the verification has miscounted: {string.Join(' ', MovesOf())}");
     }
 
     private static void CheckSame(VersionRow row, SourceEntry entry) => InvariantException.Check(

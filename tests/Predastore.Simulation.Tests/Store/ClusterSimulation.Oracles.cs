@@ -79,6 +79,10 @@ internal sealed partial class ClusterSimulation
             _bucketGeneration++;
         if (Settings.HasRewind)
             Rewind.Observe(command, answer);
+        if (command.DeleteVersions is { Bucket: Locked } delete)
+            CheckExpired(delete, answer, replica);
+        if (Settings.Reclaims)
+            Reclaims.Observe(entry.Position.Index, command, answer, replica);
         if (command.OpCase == Command.OpOneofCase.HealedPartition)
             CheckFilled(command.HealedPartition, replica);
         else if (command.OpCase == Command.OpOneofCase.PlaceShards)

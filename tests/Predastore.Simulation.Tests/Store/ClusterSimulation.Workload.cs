@@ -37,6 +37,10 @@ internal sealed partial class ClusterSimulation
             _ = ClientAsync();
         if (Settings.Moves)
             StartMove();
+
+        // A migration begins at the highest level, where the code can change. Re-encoding resumes by the counts of the shapes.
+        if (Settings.Moves && Settings.Troubles.Contains(Trouble.NewRing))
+            _ = CounterAsync();
         if (Settings.RaisePerMille is not { } raise)
             return;
         _ = RaiseLevelAsync(Settings.TroubledMs * raise / 1000);

@@ -26,6 +26,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
         output.WriteLine($"Seeds of clusters: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
         (long definite, long all, long undecided, long flips, long converted, long staged) = (0, 0, 0, 0, 0, 0);
+        long reclaimed = 0, reclaimedInTrouble = 0;
         (int seeds, ulong digest) = range.Run(seed =>
         {
             using ClusterSimulation simulation = Seeds.Run(Seeds.Draw(seed));
@@ -35,11 +36,14 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
             Interlocked.Add(ref flips, simulation.Flips);
             Interlocked.Add(ref converted, simulation.Compression.Converted);
             Interlocked.Add(ref staged, simulation.Compression.Staged);
+            Interlocked.Add(ref reclaimed, simulation.Reclaimed.All);
+            Interlocked.Add(ref reclaimedInTrouble, simulation.Reclaimed.InTrouble);
             return simulation.Digest.Value;
         }, seed => $"-s {seed}", SeedRunner.Until);
         output.WriteLine(
             $"{seeds} seeds, digest {digest:x16}, {definite} of {all} operations answered, {undecided} histories undecided, "
             + $"{flips} shards damaged, {converted} rows converted, {staged} keys staged, "
+            + $"{reclaimed} versions deleted at a source ({reclaimedInTrouble} amid faults), "
             + $"CPU {Environment.CpuUsage.TotalTime - before}");
         output.WriteLine(range.UsedLimits);
         Assert.True(seeds < SeedsInTests || definite > seeds * 60, "the simulation hardly does anything");

@@ -24,6 +24,16 @@ internal sealed class SourceEntry(ListedVersion listed, byte[][] parts)
 
     /// <summary>Thrown by each call for this version.</summary>
     public RemoteStoreException? Fault { get; set; }
+
+    /// <summary>True while the store cannot vouch for it, as if too few of its drives responded.</summary>
+    public bool IsDoubtful { get; set; }
+
+    /// <summary>True once its bytes were read a second time, to confirm a copy.</summary>
+    public bool IsConfirmed { get; set; }
+
+    /// <summary>What a listing shows now.</summary>
+    public ListedVersion Show()
+        => IsDoubtful ? new(listed) { DeleteMarker = false, Doubt = "It is undecided." } : listed.Clone();
 }
 
 /// <summary>
@@ -44,6 +54,25 @@ internal sealed class SourceBuckets
 
     /// <summary>May change what the second listing of the current objects shows.</summary>
     public Func<IEnumerable<ListedVersion>, IEnumerable<ListedVersion>> Distort { get; set; } = static listed => listed;
+
+    /// <summary>True if a request for one key gives whole seconds, as a HEAD response does.</summary>
+    public bool RoundsTimes { get; set; }
+
+    /// <summary>Names the state of the store. Nothing is deleted under a consent with another mark.</summary>
+    public string Mark { get; set; } = "0";
+
+    /// <summary>A copy that keeps the present versions, whatever is deleted here.</summary>
+    public SourceBuckets Snapshot()
+    {
+        var copy = new SourceBuckets();
+        foreach (string bucket in _buckets.Keys)
+        {
+            foreach (SourceEntry entry in All(bucket))
+                copy.Of(bucket, entry.Listed.Key).Add(entry);
+        }
+
+        return copy;
+    }
 
     /// <summary>The versions of a key, newest first.</summary>
     public List<SourceEntry> Of(string bucket, string key)
@@ -93,7 +122,7 @@ internal sealed class SourceBuckets
             {
                 if (page.Count == Math.Min(limit, PageMax))
                     return new RemotePage(page, (page[^1].Key, page[^1].Id));
-                page.Add(entry.Listed.Clone());
+                page.Add(entry.Show());
             }
         }
 
@@ -105,21 +134,40 @@ internal sealed class SourceBuckets
     {
         IEnumerable<ListedVersion> all = KeysOf(bucket).Reverse().Where(key => !IsHidden(bucket, key.Key))
             .SelectMany(key => history ? key.Value : key.Value.Take(1).Where(one => !one.Listed.DeleteMarker))
-            .Select(one => new ListedVersion(one.Listed) { Id = history ? one.Listed.Id : VersionId.Null });
+            .Select(one => new ListedVersion(one.Show()) { Id = history ? one.Listed.Id : VersionId.Null });
         ListedVersion[] page = [.. (history ? all : Distort(all)).Skip(cursor.Length * PageMax).Take(PageMax)];
         return new VerificationPage(page, page.Length == PageMax ? cursor + "+" : "");
+    }
+
+    /// <summary>The current version of a key, even of a hidden one.</summary>
+    public ListedVersion? Find(string bucket, string key) => Of(bucket, key) switch
+    {
+        [] => null,
+        [{ IsDoubtful: true }, ..] => throw Undecided(),
+        [{ Listed: var one }, ..] => new(one) { ModifiedMs = RoundsTimes ? one.ModifiedMs / 1000 * 1000 : one.ModifiedMs },
+    };
+
+    public void RequireMark(MigrationRow migration)
+    {
+        if (migration.Reclaim.Consent.SourceMark != Mark)
+            throw new RemoteStoreException(RemoteStoreFault.Unusable, "The source has run since the consent.");
     }
 
     public SourceEntry Require(RemoteVersion version)
     {
         SourceEntry entry = Of(version.Bucket, version.Listed.Key)
-            .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag)
+            .Find(one => one.Listed.Id == version.Listed.Id && one.Listed.Etag == version.Listed.Etag
+                && (one.IsDoubtful || !one.Listed.DeleteMarker))
             ?? throw new RemoteStoreException(RemoteStoreFault.Gone, "The old store no longer has it.");
+        if (entry.IsDoubtful)
+            throw Undecided();
         if (entry.Key.Length > 0 && version.Key?.Bytes.SequenceEqual(entry.Key) != true)
             throw new RemoteStoreException(
                 version.Key is null ? RemoteStoreFault.NeedsKey : RemoteStoreFault.Unreadable, "It needs its key.");
         return entry.Fault is null ? entry : throw entry.Fault;
     }
+
+    private static RemoteStoreException Undecided() => new(RemoteStoreFault.Unreadable, "It is undecided.");
 
     private static string Md5(byte[] bytes) => Convert.ToHexStringLower(MD5.HashData(bytes));
 
@@ -135,10 +183,16 @@ internal sealed class SourceBuckets
 /// <summary>The connection of one node to the model of a source.</summary>
 /// <param name="buckets">The store.</param>
 /// <param name="travel">The network path of a request, and of its response. It may wait or throw.</param>
-internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> travel) : IMigrationSource
+internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> travel) : IReclaimableSource
 {
     /// <summary>May change bytes on their way.</summary>
     public Func<byte[], byte[]> Damage { get; set; } = static bytes => bytes;
+
+    /// <summary>Called with the migration and the key as it was listed, just before each of its versions is deleted.</summary>
+    public Action<MigrationRow, Leftover> Deleting { get; init; } = static (_, _) => { };
+
+    /// <summary>May add to a key that is listed for its deletion.</summary>
+    public Func<Leftover, Leftover> Amend { get; set; } = static key => key;
 
     public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
@@ -150,7 +204,7 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
     public IMigrationSource CurrentOnly() => throw new NotSupportedException("The model always gives all versions.");
 
     public Task<ListedVersion?> FindAsync(string bucket, string key, CancellationToken cancel)
-        => AskAsync(() => buckets.Of(bucket, key).FirstOrDefault()?.Listed.Clone(), cancel);
+        => AskAsync(() => buckets.Find(bucket, key), cancel);
 
     public Task<RemoteObject> OpenAsync(RemoteVersion version, bool withBytes, CancellationToken cancel) => AskAsync(
         () => new RemoteObject(buckets.Require(version).Headers.Clone())
@@ -169,6 +223,50 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
 
     public Task<Stream> ReadAsync(RemoteVersion version, long offset, long length, CancellationToken cancel) => AskAsync<Stream>(
         () => new MemoryStream(Damage([.. buckets.Require(version).Body.Skip((int)offset).Take((int)length)])), cancel);
+
+    public Task<ReclaimTerms> GetReclaimTermsAsync(MigrationRow migration, CancellationToken cancel)
+        => AskAsync(() => new ReclaimTerms(buckets.Mark), cancel);
+
+    public async Task<LeftoverPage> ListLeftoversAsync(MigrationRow migration, string after, int limit, CancellationToken cancel)
+    {
+        buckets.RequireMark(migration);
+        WholeKeys<ListedVersion> page = await SourceListing.ReadAsync(this, migration.Bucket, after, limit, cancel);
+        return new([.. page.Versions.GroupBy(one => one.Key).Select(key => Amend(new(key.Key, [.. key])))], page.Last);
+    }
+
+    // One request for each version, oldest first, so a failure leaves half a key.
+    public async Task<string?[]> DeleteAsync(MigrationRow migration, IReadOnlyList<Leftover> keys, CancellationToken cancel)
+    {
+        string?[] refusals = new string?[keys.Count];
+        foreach ((int index, Leftover key) in keys.Index())
+        {
+            foreach (ListedVersion version in key.Versions.Reverse())
+                refusals[index] ??= await AskAsync(() => Delete(migration, key, version), cancel);
+        }
+
+        return refusals;
+    }
+
+    public Task<Stream> ReadConfirmedAsync(RemoteVersion version, CancellationToken cancel) => AskAsync<Stream>(
+        () =>
+        {
+            buckets.Require(version).IsConfirmed = true;
+            return new MemoryStream(buckets.Require(version).Body);
+        },
+        cancel);
+
+    private string? Delete(MigrationRow migration, Leftover key, ListedVersion version)
+    {
+        buckets.RequireMark(migration);
+        List<SourceEntry> versions = buckets.Of(migration.Bucket, key.Key);
+        if (versions.Find(one => one.Listed.Id == version.Id) is not { } entry)
+            return null;
+        if (entry.Listed.Etag != version.Etag)
+            return "It has just been changed.";
+        Deleting(migration, key);
+        versions.Remove(entry);
+        return null;
+    }
 
     private async Task<T> AskAsync<T>(Func<T> answer, CancellationToken cancel)
     {

@@ -22,7 +22,7 @@ internal sealed class FetchResults(ApplyContext context, MigrationRecord record,
         if (FindPending(bucket, fill) is not { } row || ((fill.HasBytes || fill.DropsParts) && row.Remote is null))
             return NotPending();
         if (fill.Failure is not null)
-            RecordFailure(bucket, row, fill.Failure);
+            imported.RecordFailure(bucket, row, fill.Failure);
         else if (fill.DropsParts)
             imported.Update(bucket, row, () => DropParts(row));
         else if (StoreHeadersAndData(bucket, put, row) is { } refusal)
@@ -60,7 +60,7 @@ internal sealed class FetchResults(ApplyContext context, MigrationRecord record,
     private VersionRow? FindPending(BucketRow bucket, Fill fill)
     {
         VersionRow? row = bucket.Move is null || fill.Version is null ? null : imported.Find(bucket, fill.Version);
-        return row is not null && ImportedVersions.PendingKeyOf(row) is not null ? row : null;
+        return row is not null && KeySchema.PendingFetch(row) is not null ? row : null;
     }
 
     private CommandResult? StoreHeadersAndData(BucketRow bucket, PutVersion put, VersionRow row)
@@ -69,6 +69,10 @@ internal sealed class FetchResults(ApplyContext context, MigrationRecord record,
         var data = new VersionRow { Size = put.Version.Size, Inline = put.Version.Inline, InnerSeal = put.Version.InnerSeal };
         if (fill.HasBytes && AttachData(bucket, put, row, data) is { } refusal)
             return refusal;
+        if (fill.Headers && row.Remote is { IsDoubtful: true })
+            imported.ClearDoubt(bucket, row);
+        if (fill is { HasBytes: true, Proof: not CopyProof.Unknown })
+            _rows.PutRaw(KeySchema.Proof(row), [(byte)fill.Proof]);
         imported.Update(bucket, row, () =>
         {
             // A result without headers after the cutover says that those from before it are final.
@@ -141,20 +145,6 @@ internal sealed class FetchResults(ApplyContext context, MigrationRecord record,
             bucket.ObjectLock = true;
             context.Core.StoreBucket(bucket);
         }
-    }
-
-    private void RecordFailure(BucketRow bucket, VersionRow row, PendingFetch failure)
-    {
-        byte[] pendingKey = ImportedVersions.PendingKeyOf(row)!;
-        PendingFetch before = PendingFetch.Parser.ParseFrom(_rows.View.Get(pendingKey));
-        MigrationRow migration = record.Of(bucket);
-        bool isFirstFailure = before.Tries == 0;
-        if (isFirstFailure)
-            migration.Failing++;
-        if (isFirstFailure || before.Asks != migration.Asks)
-            migration.FailedSince++;
-        _rows.Put(pendingKey, new PendingFetch(failure) { Tries = before.Tries + 1, Asks = migration.Asks });
-        record.AddNote(bucket, NoteKind.NoteUnreadable, row, failure.Error);
     }
 
     private void DropParts(VersionRow row)

@@ -14,17 +14,11 @@ namespace Predastore.Actors.Metadata.Apply.Migration;
 /// </summary>
 internal sealed class ImportedVersions(ApplyContext context, MigrationRecord record)
 {
+    private const ulong TinyBytesMax = 4 << 10, SmallBytesMax = 128 << 10;
+
     private readonly MetadataWriter _rows = context.Rows;
 
     public static bool IsTracked(BucketRow bucket, VersionRow row) => bucket.Move is not null && Stamp.IsImported(row.Position);
-
-    /// <summary>The key of the pending fetch of a version; null if it needs nothing from the source.</summary>
-    public static byte[]? PendingKeyOf(VersionRow row) => row switch
-    {
-        { Remote: not null } => KeySchema.PendingFetch(KeySchema.PendingDataTable, row),
-        { Headers: HeadersRead.HeadersBeforeCut } => KeySchema.PendingFetch(KeySchema.PendingHeadersTable, row),
-        _ => null,
-    };
 
     /// <summary>The row that a listed version has become; null if it is gone, or is another write by now.</summary>
     public VersionRow? Find(BucketRow bucket, ListedVersion listed)
@@ -59,16 +53,43 @@ internal sealed class ImportedVersions(ApplyContext context, MigrationRecord rec
         else
             migration.Versions += sign;
         migration.Bytes += bytes;
-        if (PendingKeyOf(row) is not { } pendingKey)
+        if (KeySchema.PendingFetch(row) is not { } pendingKey)
             return;
         if (row.Remote is null)
             migration.Unchecked += sign;
         else
             (migration.RemoteVersions, migration.RemoteBytes) = (migration.RemoteVersions + sign, migration.RemoteBytes + bytes);
+        if (row.Remote is not null && migration.Sizes is { } sizes)
+            CountSizes(sizes, row, sign);
         if (sign > 0)
             _rows.PutRaw(pendingKey, []);
         else
             RemovePendingFetch(bucket, row, pendingKey);
+    }
+
+    /// <summary>Records that a pending version cannot be read, and adds it to the report.</summary>
+    public void RecordFailure(BucketRow bucket, VersionRow row, PendingFetch failure)
+    {
+        byte[] pendingKey = KeySchema.PendingFetch(row)!;
+        PendingFetch before = PendingFetch.Parser.ParseFrom(_rows.View.Get(pendingKey));
+        MigrationRow migration = record.Of(bucket);
+        bool isFirstFailure = before.Tries == 0;
+        if (isFirstFailure)
+            migration.Failing++;
+        if (isFirstFailure || before.Asks != migration.Asks)
+            migration.FailedSince++;
+        _rows.Put(pendingKey, new PendingFetch(failure) { Tries = before.Tries + 1, Asks = migration.Asks });
+        record.AddNote(bucket, NoteKind.NoteUnreadable, row, failure.Error);
+    }
+
+    /// <summary>
+    /// The source has described the version after all. Clients may now change its tags and locks, so no listing may replace it.
+    /// </summary>
+    public void ClearDoubt(BucketRow bucket, VersionRow row)
+    {
+        Count(bucket, row, -1);
+        row.Remote.IsDoubtful = false;
+        Count(bucket, row, 1);
     }
 
     /// <summary>
@@ -78,7 +99,9 @@ internal sealed class ImportedVersions(ApplyContext context, MigrationRecord rec
     {
         if (Planted.Has(PlantedBug.MoveTombstoneDropped))
             return;
-        _rows.Put(KeySchema.Tombstone(bucket.Id, row.Key, VersionId.Format(row)), ListedVersion.Of(row));
+        ListedVersion tombstone = ListedVersion.Of(row);
+        tombstone.Doubt = row.Remote is { IsDoubtful: true } ? "?" : "";
+        _rows.Put(KeySchema.Tombstone(bucket.Id, row.Key, tombstone.Id), tombstone);
     }
 
     /// <summary>
@@ -93,6 +116,17 @@ internal sealed class ImportedVersions(ApplyContext context, MigrationRecord rec
         byte[] tombstoneKey = KeySchema.Tombstone(bucket.Id, item.Key, id);
         if (id.Length > 0 && _rows.View.Get(tombstoneKey) is null)
             _rows.Put(tombstoneKey, new ListedVersion { Id = id });
+    }
+
+    private static void CountSizes(RemoteSizes sizes, VersionRow row, int sign)
+    {
+        long bytes = sign * (long)row.Size;
+        sizes.StoredBytes += row.Remote.StoredSize > 0 ? sign * (long)row.Remote.StoredSize : bytes;
+        sizes.Doubtful += row.Remote.IsDoubtful ? sign : 0;
+        if (row.Size <= TinyBytesMax)
+            sizes.TinyBytes += bytes;
+        else if (row.Size <= SmallBytesMax)
+            (sizes.SmallVersions, sizes.SmallBytes) = (sizes.SmallVersions + sign, sizes.SmallBytes + bytes);
     }
 
     private void RemovePendingFetch(BucketRow bucket, VersionRow row, byte[] pendingKey)

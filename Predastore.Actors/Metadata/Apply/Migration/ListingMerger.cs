@@ -52,10 +52,20 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
     private bool TryMergeVersions(BucketRow bucket, MergeListing merge)
     {
         MigrationNeeds needs = MigrationNeeds.Of(_rows, bucket)!;
-        foreach (ListedVersion gone in merge.Gone.Where(listed => !merge.OnlyAdds && IsUndecided(listed)))
+        MigrationRow migration = record.Of(bucket);
+
+        // After the consent, the source lacks a version because it was deleted there.
+        bool followsSource = !merge.OnlyAdds && (migration.Reclaim is null || Planted.Has(PlantedBug.ReclaimedKeyFollowed));
+        foreach (ListedVersion gone in merge.Gone.Where(IsUndecided))
         {
-            if (imported.Find(bucket, gone) is { } row)
+            if (imported.Find(bucket, gone) is { } row && (followsSource || row.Remote is { IsDoubtful: true }))
                 context.Core.EraseVersion(bucket, row);
+        }
+
+        if (migration.Sizes is { } sizes)
+        {
+            sizes.LargestKey = merge.Found.GroupBy(found => found.Key, found => (decimal)found.Size)
+                .Select(key => (long)Math.Min(key.Sum(), long.MaxValue)).Append(sizes.LargestKey).Max();
         }
 
         bool isComplete = true;
@@ -76,18 +86,23 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
     private bool TryImport(BucketRow bucket, ListedVersion found, MergeListing merge)
     {
         ListedVersion? tombstone = _rows.MigrationTombstone(bucket.Id, found);
-        if (tombstone is { Stamp: not 0 } && tombstone.IsSame(found))
+        bool isReclaimed = record.Of(bucket).Reclaim is not null;
+        if (tombstone is { Stamp: not 0 }
+            && (isReclaimed || tombstone.IsDoubtful ? tombstone.Covers(found) : tombstone.IsSame(found)))
             return true;
         bool isVerification = merge.Mode == MergeMode.MergeVerify;
         bool isLateWrite = merge.Mode == MergeMode.MergeCheck || (isVerification && found.ModifiedMs > record.Of(bucket).CutMs);
-        if (tombstone is { Stamp: 0 })
+
+        // The deletion at the source uncovers hidden keys, whose last write before the cutover no listing has shown.
+        if (tombstone is { Stamp: 0 }
+            || (isReclaimed && tombstone is not null && found.IsNull && found.ModifiedMs <= record.Of(bucket).CutMs))
         {
             Reject(bucket, found, isLateWrite, "A client has deleted it here, so it did not move.");
             return true;
         }
 
         VersionRow? existing = WithSameId(bucket, found);
-        if (existing is not null && IsProtected(existing, merge))
+        if (existing is not null && IsProtected(existing, found, merge, isReclaimed))
         {
             if (!Stamp.IsImported(existing.Position) || !ListedVersion.Of(existing).IsSame(found))
                 Reject(bucket, found, isLateWrite, "The version that is here stays, so it did not move.");
@@ -96,12 +111,19 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
 
         if (existing is not null && existing.Position.Index != found.Replaces)
             return ListedVersion.Of(existing).IsSame(found);
-        if (_rows.Version(bucket.Id, found.Key, Stamp.At(found.Stamp)) is not null)
+
+        // A version whose doubt is resolved keeps its place, because its neighbours may still be in doubt.
+        bool resolvesDoubt = existing is { Remote.IsDoubtful: true };
+        if (!(resolvesDoubt && found.Stamp == found.Replaces)
+            && _rows.Version(bucket.Id, found.Key, Stamp.At(found.Stamp)) is not null)
             return false;
-        Insert(bucket, RowOf(bucket, found, isUnlisted: merge.Mode == MergeMode.MergeProbe), existing);
+        VersionRow row = RowOf(bucket, found, isUnlisted: merge.Mode == MergeMode.MergeProbe);
+        Insert(bucket, row, existing);
+        if (row.Remote is { IsDoubtful: true })
+            imported.RecordFailure(bucket, row, new PendingFetch { Error = found.Doubt });
         if (isLateWrite)
             ReportLateWrite(bucket, found, NoteKind.NoteLateWrite, "It has moved too, and lies below all that was written here.");
-        else if (isVerification)
+        else if (isVerification && !resolvesDoubt)
             record.Of(bucket).Recovered++;
         return true;
     }
@@ -115,9 +137,18 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
             : null;
     }
 
-    // A listing never replaces what a client wrote, nor a locked version of a reconciled key.
-    private bool IsProtected(VersionRow existing, MergeListing merge) => !Stamp.IsImported(existing.Position)
-        || (merge.OnlyAdds && ObjectLocking.Holds(existing, context.ExpiryTimeMs, bypassGovernance: false));
+    // A listing never replaces what a client wrote, nor a locked version of a reconciled key. After the consent, a row may be the
+    // only copy. And a version whose doubt has just been cleared may have tags or locks from a client.
+    private bool IsProtected(VersionRow existing, ListedVersion found, MergeListing merge, bool isReclaimed)
+    {
+        if (!Stamp.IsImported(existing.Position))
+            return true;
+        if (existing.Remote is { IsDoubtful: true })
+            return false;
+        bool mayBeOnlyCopy = isReclaimed && (existing.Remote is null || found.ModifiedMs <= existing.ModifiedMs);
+        return mayBeOnlyCopy || (merge.OnlyAdds && (ObjectLocking.Holds(existing, context.ExpiryTimeMs, bypassGovernance: false)
+            || (context.HasFeature(Feature.Reclaim) && ListedVersion.Of(existing).IsSame(found))));
+    }
 
     // The tombstone keeps later listings from reporting the version again.
     private void Reject(BucketRow bucket, ListedVersion found, bool isLateWrite, string why)
@@ -158,7 +189,8 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
         };
         if (found.DeleteMarker)
             return row;
-        (row.Remote, row.Headers, row.Parts) = (new RemoteData(), HeadersRead.HeadersUnread, found.PartsByEtag());
+        row.Remote = new RemoteData { StoredSize = Math.Min(found.StoredSize, found.Size), IsDoubtful = found.IsDoubtful };
+        (row.Headers, row.Parts) = (HeadersRead.HeadersUnread, found.PartsByEtag());
         row.Attributes = new Attributes { StorageClass = found.StorageClass };
         return row;
     }

@@ -25,7 +25,7 @@ internal sealed class MigrationControl(
         byte[] tables =
         [
             KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,
-            KeySchema.VerifiedTable,
+            KeySchema.VerifiedTable, KeySchema.ProofTable,
         ];
         foreach (byte table in tables)
         {
@@ -54,6 +54,8 @@ internal sealed class MigrationControl(
                 $"The move of {bucket.Name} is not cut. Stop the writes to the old store, and run 's3d admin move cut'.");
         }
 
+        if (new ReclaimControl(context, record, bucket).Apply(change) is { } notApplied)
+            return notApplied;
         if (change.Cut && migration.Move.Phase == MigrationPhase.Copying)
             CutOver(bucket, migration);
         if (change.Finish && migration.Move.Phase == MigrationPhase.CutOver)
@@ -112,6 +114,7 @@ internal sealed class MigrationControl(
             CurrentOnly = currentOnly,
             Move = new BucketMigration { Id = context.Index, Remote = remote },
             Rate = new FillRate { SinceMs = context.TimeMs },
+            Sizes = context.HasFeature(Feature.Reclaim) ? new RemoteSizes() : null,
         });
         bucket.HasAliases = true;
         replication.StreamLifecycle.PrepareForMigration(bucket, remote);
@@ -130,10 +133,9 @@ internal sealed class MigrationControl(
     // The migration ends later, after a scan without late writes and one more attempt at each failing version.
     private void RequestFinish(BucketRow bucket, MigrationRow migration, ChangeMove change)
     {
-        (migration.Finish, migration.Drop, migration.Accept) = (true, change.Drop, change.Accept);
-        (migration.CleanChecks, migration.FailedSince) = (0, 0);
-        migration.Asks++;
-        if (migration.Verification is not { } pass)
+        (migration.Drop, migration.Accept) = (change.Drop, change.Accept);
+        record.AskToFinish(bucket);
+        if (migration is not { Verification: { } pass, Reclaim: null })
             return;
 
         // A running pass continues, unless it fails: its continuation token may have expired.
@@ -159,7 +161,7 @@ internal sealed class MigrationControl(
             return;
         byte[] tables = phase == MigrationPhase.Dropping
             ? [KeySchema.PendingDataTable, KeySchema.PendingHeadersTable]
-            : [KeySchema.TombstoneTable, KeySchema.ReconciledTable, KeySchema.VerifiedTable];
+            : [KeySchema.TombstoneTable, KeySchema.ReconciledTable, KeySchema.VerifiedTable, KeySchema.ProofTable];
         foreach (byte table in tables)
         {
             List<(byte[] Key, byte[] Value)> page = _rows.Page(KeySchema.OfBucket(table, bucket.Id), [], limit);

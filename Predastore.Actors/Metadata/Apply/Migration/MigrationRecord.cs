@@ -31,6 +31,15 @@ internal sealed class MigrationRecord(ApplyContext context)
         context.Core.StoreBucket(bucket);
     }
 
+    /// <summary>What was checked before does not count for this request, and all failing versions are tried again.</summary>
+    public void AskToFinish(BucketRow bucket)
+    {
+        MigrationRow migration = Of(bucket);
+        (migration.Finish, migration.CleanChecks, migration.FailedSince) = (true, 0, 0);
+        migration.Asks++;
+        migration.Reclaim?.ClearKept();
+    }
+
     /// <summary>Begins the cleanup if the administrator has asked to finish, and nothing stands in the way.</summary>
     public void EndIfComplete(BucketRow bucket)
     {
@@ -48,6 +57,24 @@ internal sealed class MigrationRecord(ApplyContext context)
 
     public void AddNote(BucketRow bucket, NoteKind kind, VersionRow row, string text)
         => AddNote(bucket, kind, row.Key, VersionId.Format(row), text);
+
+    /// <summary>Removes all lines of one kind from the report.</summary>
+    /// <param name="bucket">The bucket.</param>
+    /// <param name="kind">The kind.</param>
+    /// <param name="counted">How many of them were counted, including those that were too many to keep.</param>
+    public void RemoveNotes(BucketRow bucket, NoteKind kind, long counted)
+    {
+        if (counted == 0)
+            return;
+        byte[] notes = KeySchema.OfBucket(KeySchema.MigrationNoteTable, bucket.Id);
+        foreach ((byte[] key, byte[] value) in context.Rows.Page(notes, [], int.MaxValue))
+        {
+            if (MigrationNote.Parser.ParseFrom(value).Kind == kind)
+                context.Rows.Delete(key);
+        }
+
+        Of(bucket).Notes -= counted;
+    }
 
     public void Flush()
     {

@@ -14,18 +14,7 @@ internal sealed class VerificationPass(MetadataWriter rows, MigrationRecord reco
     /// <summary>Begins a new pass, and removes the mismatches of the last one from the report.</summary>
     public void Begin(bool isFinal)
     {
-        if (_migration.Verification is { Mismatches: > 0 } last)
-        {
-            byte[] notes = KeySchema.OfBucket(KeySchema.MigrationNoteTable, bucket.Id);
-            foreach ((byte[] key, byte[] value) in rows.Page(notes, [], int.MaxValue))
-            {
-                if (MigrationNote.Parser.ParseFrom(value).Kind == NoteKind.NoteMismatch)
-                    rows.Delete(key);
-            }
-
-            _migration.Notes -= last.Mismatches;
-        }
-
+        record.RemoveNotes(bucket, NoteKind.NoteMismatch, _migration.Verification?.Mismatches ?? 0);
         _migration.Verification = new Verification { Pass = (_migration.Verification?.Pass ?? 0) + 1, Final = isFinal };
     }
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using Predastore.Host.Commands.Admin.Identities;
 using Predastore.Host.Config;
+using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Migration;
 using Predastore.Http.Protocol;
@@ -34,12 +35,37 @@ internal static class MigrationCommands
             context.Verb(MigrationActions.Cut, Show, verb => verb with { Verb = "cutover", Timeout = ChangeTimeout })
                 .WithAlias("cut"),
             MigrationFinishCommand.Create(context),
+            Reclaim(context),
             context.Verb(MigrationActions.Cancel, Show, verb => verb with { Timeout = ChangeTimeout }),
             context.Verb(MigrationActions.Report, (_, all) => MigrationLines.Report(context, all)),
             Slashes(context),
         };
 
         void Show(IAnsiConsole _, MigrationStatus status) => MigrationLines.Status(context, status);
+    }
+
+    private static Command Reclaim(CommandContext context)
+    {
+        Option<bool> yes = CommonOptions.Yes();
+        return new AdminVerb<MigrationReclaim, MigrationStatus>(MigrationActions.Reclaim)
+        {
+            Options = [yes],
+
+            // The dry run finds a refusal before anybody is asked.
+            Run = async (calls, flags, request) =>
+            {
+                if (request is { DryRun: false, Stop: false })
+                {
+                    MigrationStatus plan =
+                        await calls.RunAsync(MigrationActions.Reclaim, request with { DryRun = true }, ChangeTimeout);
+                    await new Questions(context.In, context.Error)
+                        .ConfirmAsync(MigrationLines.Consequence(plan), flags.GetValue(yes), calls.Cancel);
+                }
+
+                return await calls.RunAsync(MigrationActions.Reclaim, request, ChangeTimeout);
+            },
+            Show = (_, status) => MigrationLines.Status(context, status),
+        }.Create(context);
     }
 
     private static Command Keys(CommandContext context)

@@ -33,7 +33,12 @@ internal static class MigrationFinishCommand
                 await AskAsync(MigrationActions.Report, first), first, page => AskAsync(MigrationActions.Report, page));
             Print(MigrationActions.Report, report, MigrationLines.Report);
             if (failure is null && !isJson)
-                context.Out.WriteLine("Earlier backups may lack these objects. Keep the source until a new backup is complete.");
+            {
+                context.Out.WriteLine(report.Buckets.Any(bucket => bucket.Reclaim is not null)
+                    ? "Earlier backups may lack these objects, and the source no longer has them. Make a new backup."
+                    : "Earlier backups may lack these objects. Keep the source until a new backup is complete.");
+            }
+
             return failure is null ? ExitCode.Ok : throw new StartupException(failure, ExitCode.Refused);
 
             Task<TAnswer> AskAsync<T, TAnswer>(AdminContract<T, TAnswer> action, T request)
@@ -70,8 +75,12 @@ internal static class MigrationFinishCommand
                 return $"the migration of {cancelled.Bucket} was cancelled";
             if (open.All(bucket => bucket.Stuck))
                 return WhyStuck(open);
-            string? error = open.All(bucket => bucket.Stuck || bucket.Error is not null)
-                ? open.Max(bucket => bucket.Error)
+            if (open.All(bucket => bucket.Stuck || bucket.Reclaim is { Stopped: true }))
+                return "the deletion at the source is stopped; continue it with 's3d admin migrate reclaim'";
+            if (status.Space is { Problem: { } full } space && (status.Drives is not null || space.Room == 0))
+                return $"the migration cannot finish. {full.TrimEnd('.')}";
+            string? error = open.All(bucket => bucket.Stuck || (bucket.Error ?? bucket.Reclaim?.Waits) is not null)
+                ? open.Max(bucket => bucket.Error ?? bucket.Reclaim?.Waits)
                 : null;
             lastUsable = error is null ? lastResponse : lastUsable;
             if (time.GetElapsedTime(lastUsable, lastResponse) >= SourceOutageMax)
@@ -103,16 +112,17 @@ internal static class MigrationFinishCommand
 
     private static string WhyStuck(MigratedBucket[] open)
     {
-        long failing = open.Sum(bucket => bucket.Failing), mismatches = open.Sum(bucket => bucket.Verified?.Mismatches ?? 0);
-        string unreadable = $"{failing:N0} of the versions cannot be read from the source. The report says why. "
-            + "Fix the source, or skip them with --drop-unreadable";
-        string different = $"the verification found mismatches ({mismatches:N0}). The report lists them. "
-            + "Repair them and run this command again, or add --accept-mismatches";
-        return "the migration cannot finish, because " + (failing, mismatches) switch
-        {
-            (_, 0) => unreadable,
-            (0, _) => different,
-            _ => $"{unreadable}. Also, {different}",
-        };
+        long failing = open.Sum(bucket => bucket.Failing), kept = open.Sum(bucket => bucket.Reclaim?.Kept ?? 0);
+        long mismatches = open.Sum(bucket => bucket.Reclaim is null ? bucket.Verified?.Mismatches ?? 0 : 0);
+        string?[] reasons =
+        [
+            failing == 0 ? null : $"{failing:N0} of the versions cannot be read from the source. The report says why. "
+                + "Fix the source, or skip them with --drop-unreadable",
+            mismatches == 0 ? null : $"the verification found mismatches ({mismatches:N0}). The report lists them. "
+                + "Repair them and run this command again, or add --accept-mismatches",
+            kept == 0 ? null : $"keys could not be deleted at the source ({kept:N0}). The report says why. "
+                + "Run this command again later, or leave them there with --accept-mismatches",
+        ];
+        return $"the migration cannot finish, because {string.Join(". Also, ", reasons.OfType<string>())}";
     }
 }

@@ -21,6 +21,7 @@ internal static class MigrationLines
         ["late write lost"] = "These versions were written to the source after the cutover, and were not migrated",
         ["late write"] = "These versions were written to the source after the cutover, and were migrated",
         ["changed"] = "These versions were migrated, but some of their attributes differ",
+        ["kept"] = "These keys were not deleted at the source",
         ["setting"] = "These users and settings were not migrated unchanged",
     };
 
@@ -50,22 +51,39 @@ internal static class MigrationLines
         }
 
         Table table = Tables.New(
-            "Bucket", "Remote", "Phase", "Versions copied", "Bytes copied", "Delete markers", "Failing", "Notes");
+            "Bucket", "Remote", "Phase", "Versions copied", "Bytes copied", "Delete markers", "Failing", "Notes", "Way back");
         foreach (MigratedBucket one in status.Buckets)
         {
             string more = one is { Listed: false, Ended: null } ? "+" : "";
             Tables.Row(
                 table, one.Bucket, one.Remote, one.Phase, $"{one.Versions - one.VersionsLeft:N0} of {one.Versions:N0}{more}",
                 $"{StatusTable.Bytes(one.Bytes - one.BytesLeft)} of {StatusTable.Bytes(one.Bytes)}{more}",
-                $"{one.DeleteMarkers:N0}", $"{one.Failing:N0}", $"{one.Notes:N0}");
+                $"{one.DeleteMarkers:N0}", $"{one.Failing:N0}", $"{one.Notes:N0}", one.Reclaim is null ? "open" : "closed");
         }
 
         Tables.ConsoleFor(context).Write(table);
         context.Out.WriteLine(Progress(status));
-        foreach (string line in status.Buckets.Select(one => one.Error).OfType<string>().Distinct().Concat(status.Warnings))
+        if (status.Drives is { } drives)
+            context.Out.WriteLine(Redundancy(drives));
+        IEnumerable<string?> problems = status.Buckets.SelectMany(one => new[] { one.Error, one.Reclaim?.Waits })
+            .Append(status.Space?.Problem);
+        foreach (string line in problems.OfType<string>().Distinct().Concat(status.Warnings))
             context.Out.WriteLine($"! {SafeText.Line(line)}");
         if (status.Buckets.Any(one => one.Failing > 0))
             context.Out.WriteLine("! Some versions cannot be copied. 's3d admin migrate report' says why.");
+        if (status.Buckets.Any(one => one is { Ended: null, Reclaim.Kept: > 0 }))
+            context.Out.WriteLine("! Some keys cannot be deleted at the source. 's3d admin migrate report' says why.");
+    }
+
+    /// <summary>What an administrator agrees to with <c>reclaim</c>.</summary>
+    public static string Consequence(MigrationStatus plan)
+    {
+        MigratedBucket[] open = [.. plan.Buckets.Where(one => one.Ended is null)];
+        return $"This deletes {Plural.Count(open.Sum(one => one.Versions), "version")} with "
+            + $"{StatusTable.Bytes(open.Sum(one => one.Bytes))} in MinIO, as soon as each key is migrated and verified. MinIO "
+            + $"can then no longer serve these buckets: {string.Join(", ", open.Select(one => one.Bucket))}. Earlier backups of "
+            + "this cluster lack the objects that were still in MinIO."
+            + string.Concat(plan.Warnings.Except([MigrationReclaim.DryRunNotice]).Select(warning => $" {warning}"));
     }
 
     /// <summary>What is left, and what comes next.</summary>
@@ -85,9 +103,13 @@ internal static class MigrationLines
                 : $"Remaining: {Plural.Count(versions, "version")} with {StatusTable.Bytes(open.Sum(one => one.BytesLeft))}.",
             versions == 0 || speed == 0 ? null : $"Speed: {StatusTable.Bytes(speed)}/s.",
             again == 0 ? null : $"Tags and locks remain to be rechecked for {Plural.Count(again, "version")}.",
+            open.Any(one => one.Reclaim is not null)
+                ? $"Deleted at the source: {Plural.Count(open.Sum(one => one.Reclaim?.Keys ?? 0), "key")} with "
+                    + $"{StatusTable.Bytes(open.Sum(one => one.Reclaim?.Bytes ?? 0))}."
+                : null,
             status.SecondsLeft is > 0 and long seconds ? $"About {DurationText.Format(seconds)} left." : null,
             limit == 0 ? null : $"Bandwidth limit: {StatusTable.Bytes(limit)}/s.",
-            NextStep(open),
+            NextStep(open, status),
         ];
         return string.Join(' ', sentences.OfType<string>());
     }
@@ -102,7 +124,12 @@ internal static class MigrationLines
                 + $"with {StatusTable.Bytes(one.Bytes - one.BytesLeft)}, and {Plural.Count(one.DeleteMarkers, "delete marker")}."
                 + (one.VersionsLeft > 0 ? $" Remaining: {Plural.Count(one.VersionsLeft, "version")}." : "")
                 + (one.SizeOnly > 0 ? $" Compared by size only: {Plural.Count(one.SizeOnly, "version")}." : ""));
-            if (one.Verified is { } verified)
+            if (one.Reclaim is { } reclaim)
+            {
+                to.WriteLine($"  Verified and deleted at the source: {Plural.Count(reclaim.Keys, "key")} with "
+                    + $"{StatusTable.Bytes(reclaim.Bytes)}." + (reclaim.Kept > 0 ? $" Kept there: {reclaim.Kept:N0}." : ""));
+            }
+            else if (one.Verified is { } verified)
                 to.WriteLine($"  {Verification(verified)}");
             else if (one.Phase == MigrationPhases.Done)
                 to.WriteLine("  Not verified against a second listing: the migration ended before the upgrade to 0.4.0.");
@@ -114,6 +141,7 @@ internal static class MigrationLines
             foreach (ReportLine line in kind)
             {
                 string what = line.VersionId is not null ? $"{line.Bucket}/{line.Name}, version {line.VersionId}"
+                    : line is { Bucket: not null, Name: not null } ? $"{line.Bucket}/{line.Name}"
                     : line.Name ?? $"bucket {line.Bucket}";
                 to.WriteLine(SafeText.Line($"  {what}: {line.Text}"));
             }
@@ -129,16 +157,29 @@ internal static class MigrationLines
             to.WriteLine($"! {SafeText.Line(warning)}");
     }
 
-    private static string NextStep(MigratedBucket[] open)
+    private static string NextStep(MigratedBucket[] open, MigrationStatus status)
     {
         if (open.Any(one => one.Phase == MigrationPhases.Copying))
             return "Next: stop all writes to the source, and run 's3d admin migrate cutover'.";
+        if (open.Any(one => one.Reclaim is { Stopped: true }))
+            return "The deletion at the source is stopped. 's3d admin migrate reclaim' continues it.";
         if (open.Any(one => one.Phase == MigrationPhases.Cut))
-            return "Clients can write to this cluster. Next: 's3d admin migrate finish --wait'.";
+        {
+            return status is { Drives: null, Space: null or { Fits: true } }
+                ? "Clients can write to this cluster. Next: 's3d admin migrate finish --wait'."
+                : "Clients can write to this cluster. Next, to give up the way back: 's3d admin migrate reclaim'.";
+        }
+
         return open.All(one => one.Phase is MigrationPhases.Ending or MigrationPhases.Cancelled)
             ? "The migration is about to end."
-            : "Keep the source running until the migration has ended.";
+            : status.Drives is null ? "Keep the source running until the migration has ended." : "Keep MinIO stopped.";
     }
+
+    private static string Redundancy(MinioDriveStatus drives)
+        => $"MinIO's drives: {drives.Drives - drives.Offline} of {drives.Drives} online, with {drives.DataShards}+"
+            + $"{drives.ParityShards}. " + (drives.Spare < 0
+                ? "Objects that are not converted yet cannot be read."
+                : $"Objects that are not converted yet survive the loss of {Plural.Count(drives.Spare, "more drive")}.");
 
     private static string Verification(VerifiedCounts counts)
         => $"Verified: the source lists {Plural.Count(counts.Objects, "current object")} "

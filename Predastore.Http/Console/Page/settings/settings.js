@@ -4,6 +4,7 @@ import { refusals, s3Arn } from '../api/rights.js';
 import { may } from '../api/routes.js';
 import { askToDeleteBucket, askToEmpty } from '../buckets/deleting.js';
 import { bucketHeading } from '../buckets/frame.js';
+import { VOLUME_REMOTE } from '../cluster/takeover.js';
 import { rewindCard } from '../rewind/setting.js';
 import { button } from '../ui/controls.js';
 import { el } from '../ui/dom.js';
@@ -54,5 +55,6 @@ const targetArns = () => (may('events/list')
   ? admin('events/list').then(({ targets }) => targets.map(target => target.arn), () => [])
   : []);
 const destinationArns = bucket => (may('remote/list')
-  ? admin('remote/list').then(({ remotes }) => remotes.map(remote => `arn:aws:s3:::${remote.name}/${bucket}`), () => [])
+  ? admin('remote/list').then(({ remotes }) => remotes.filter(remote => remote.name !== VOLUME_REMOTE)
+    .map(remote => `arn:aws:s3:::${remote.name}/${bucket}`), () => [])
   : []);

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # names.sh comes first
 # A PodDisruptionBudget sees only readiness, and a pod is ready before its shards are healed. The chart's budget has no
 # maxUnavailable, so it allows no eviction. This loop adds that field only while every node is safe to stop.
 
@@ -14,9 +14,9 @@ set_budget() {
 
 guard_once() {
   local node
-  for node in $(seq "$NODES"); do
+  for node in $(ordinals); do
     may_stop "$node" && continue
-    set_budget null "Evictions wait, because $NAME-$node is not safe to stop; see 's3d status'"
+    set_budget null "Evictions wait, because $pods-$node is not safe to stop; see 's3d status'"
     return
   done
   set_budget 1 'One pod may be evicted'

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # names.sh comes first
 # Requests to Kubernetes, and to the health endpoint of a pod.
 set -euo pipefail
 
@@ -15,7 +15,7 @@ api() {
 
 # Sets "pod" to the pod with the ordinal $1.
 read_pod() {
-  pod=$(api api/v1 "pods/$NAME-$1")
+  pod=$(api api/v1 "pods/$pods-$1")
 }
 
 pod_has() {

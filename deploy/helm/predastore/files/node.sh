@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # names.sh comes first
 # The command line of a node. The kind of cluster is decided here, because a template cannot look into an existingSecret.
 # The number of nodes is in a file, so that scaling up restarts no pod. _pod.tpl sets the variables.
 set -euo pipefail
@@ -53,9 +53,10 @@ server_arguments() {
   arguments=(server)
   if [[ $IS_CLUSTER ]]; then
     nodes=$(< /etc/predastore-settings/nodes)
-    prefix="$SCHEME://$NAME-{1...$nodes}.$NAME-nodes"
+    prefix="$SCHEME://$pods-{$first_pod...$((first_pod + nodes - 1))}.$NAME-nodes"
   fi
-  for disk in $(seq "$DISKS"); do arguments+=("$prefix/disks/$disk"); done
+  for disk in $(seq "$DISKS"); do arguments+=("$prefix/disks/$disk${TAKEOVER_PATH:-}"); done
+  [[ ${TAKEOVER:-} != import ]] || arguments+=(--import-minio)
   arguments+=("--local-config=$(settings_file)" "${keys[@]}")
   if [[ -d /etc/predastore-tls ]]; then
     arguments+=(--certs-dir=/etc/predastore-tls)
@@ -67,12 +68,17 @@ server_arguments() {
   [[ -e $secrets/cluster-secret ]] || fail "existingSecret has no cluster-secret; add one from 'openssl rand -hex 16'"
   export S3D_CLUSTER_SECRET_FILE=$secrets/cluster-secret
   [[ $host != :: ]] || host='[::]'
-  arguments+=("--advertise=$NAME-$1.$NAME-nodes" --metadata-dir=/var/lib/predastore --log-level=information)
+  [[ ${TAKEOVER:-} ]] || arguments+=(--metadata-dir=/var/lib/predastore)
+  arguments+=("--advertise=$pods-$1.$NAME-nodes" --log-level=information)
   arguments+=("--address=$host:$PORT" "--console-address=$host:$((PORT + 1))" ${PLAIN_PORT:+"--plain-address=$host:$PLAIN_PORT"})
 }
 
 run_node() {
   local disk
+  if [[ ${TAKEOVER:-} ]]; then
+    ! has_cluster_file || fail "only 's3d server' can take over MinIO's volumes; remove cluster.toml from the secret"
+    require_minio_volumes
+  fi
   if has_cluster_file; then
     [[ ! -e /disks/1/_predastore ]] || fail "these volumes belong to 's3d server'; remove cluster.toml from the secret"
     key_arguments

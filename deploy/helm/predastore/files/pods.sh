@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154 # kubernetes.sh sets "pod"
+# shellcheck shell=bash disable=SC2154 # kubernetes.sh sets "pod", and names.sh "pods"
 # Replaces the pods that are out of date. A pod that serves is deleted only when its node is safe to stop.
 
 #   wait_for TEXT COMMAND...
@@ -13,7 +13,7 @@ wait_for() {
 
 # Argo CD and kubectl may start this job before they have changed the StatefulSet.
 read_revision() {
-  revision=$(api apis/apps/v1 "statefulsets/$NAME" | jq -er --arg values "$VALUES_CHECKSUM" 'select(
+  revision=$(api apis/apps/v1 "statefulsets/$pods" | jq -er --arg values "$VALUES_CHECKSUM" 'select(
     .metadata.annotations["predastore/values"] == $values and .status.observedGeneration == .metadata.generation)
     | .status.updateRevision')
 }
@@ -25,8 +25,8 @@ is_new() {
 
 # With the UID, a pod that has been replaced meanwhile stays.
 replace() {
-  echo "Replacing $NAME-$1"
-  api api/v1 "pods/$NAME-$1" --request DELETE --header 'Content-Type: application/json' --output /dev/null \
+  echo "Replacing $pods-$1"
+  api api/v1 "pods/$pods-$1" --request DELETE --header 'Content-Type: application/json' --output /dev/null \
     --data "$(jq '{preconditions: {uid: .metadata.uid}}' <<< "$pod")"
 }
 
@@ -38,7 +38,7 @@ is_broken() {
 
 replace_broken() {
   local node
-  for node in $(seq "$NODES"); do
+  for node in $(ordinals); do
     if read_pod "$node" && ! is_new && ! pod_has .metadata.deletionTimestamp && is_broken; then replace "$node"; fi
   done
 }
@@ -66,19 +66,19 @@ is_ready_or_failing() {
 
 wait_until_ready() {
   local failure='' first_restarts=''
-  wait_for "$NAME-$1 is ready" is_ready_or_failing "$1"
-  [[ ! $failure ]] || fail "$NAME-$1 keeps crashing, so the update has stopped. $failure"
+  wait_for "$pods-$1 is ready" is_ready_or_failing "$1"
+  [[ ! $failure ]] || fail "$pods-$1 keeps crashing, so the update has stopped. $failure"
 }
 
 update_pods() {
   local node
   wait_for 'Kubernetes has read the change' read_revision
   replace_broken 2> /dev/null || true
-  for node in $(seq "$NODES" -1 1); do
-    wait_for "$NAME-$node exists" read_pod "$node"
+  for node in $(ordinals | tac); do
+    wait_for "$pods-$node exists" read_pod "$node"
     is_new && continue
-    wait_for "$NAME-$node may stop" replace_if_safe "$node"
+    wait_for "$pods-$node may stop" replace_if_safe "$node"
     wait_until_ready "$node"
   done
-  for node in $(seq "$NODES"); do wait_until_ready "$node"; done
+  for node in $(ordinals); do wait_until_ready "$node"; done
 }

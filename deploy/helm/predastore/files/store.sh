@@ -3,7 +3,9 @@
 
 # Makes "store" use the credentials in directory $1.
 connect() {
-  export S3D_ROOT_USER_FILE=$1/root-user S3D_ROOT_PASSWORD_FILE=$1/root-password AWS_DEFAULT_REGION=$S3D_REGION
+  export AWS_DEFAULT_REGION=$S3D_REGION
+  # Without these variables, the root key is in MinIO's config.env.
+  [[ ! ${S3D_ROOT_USER_FILE:-} ]] || export S3D_ROOT_USER_FILE=$1/root-user S3D_ROOT_PASSWORD_FILE=$1/root-password
   connection=("--endpoint=$SCHEME://$NAME:$PORT")
   if [[ $IS_CLUSTER && -e $1/cluster.toml ]]; then
     connection=("--config=$1/cluster.toml")

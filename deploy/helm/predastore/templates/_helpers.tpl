@@ -7,6 +7,9 @@
 
 {{- define "predastore.isCluster" }}{{ if gt (int .Values.nodes) 1 }}true{{ end }}{{ end }}
 
+{{/* A takeover must work without a spare volume. */}}
+{{- define "predastore.hasMetadataVolume" }}{{ if not (include "predastore.takesOver" .) }}{{ include "predastore.isCluster" . }}{{ end }}{{ end }}
+
 {{- define "predastore.selector" -}}
 app.kubernetes.io/name: predastore
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -39,7 +42,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{/* The sizes as the user wrote them. Kubernetes normalizes those of the claims, such as 1024Gi to 1Ti. */}}
 {{- define "predastore.volumeSizes" -}}
-size={{ .Values.storage.size }}{{ if include "predastore.isCluster" . }},metadataSize={{ .Values.storage.metadataSize }}{{ end }}
+size={{ .Values.storage.size }}{{ if include "predastore.hasMetadataVolume" . }},metadataSize={{ .Values.storage.metadataSize }}{{ end }}
 {{- end }}
 
 {{- define "predastore.scheme" -}}

@@ -10,15 +10,22 @@ securityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
+{{/* Takes the chart, and "isNode". */}}
 {{- define "predastore.pod" -}}
+{{- $isNode := .isNode }}
+{{- with .chart -}}
 enableServiceLinks: false
 securityContext:
-  runAsNonRoot: true
   {{- /* "auto" and null both convert to 0. A null in the values of a parent chart does not always reach this chart. */}}
+  {{- if and $isNode (include "predastore.takesOver" .) (int .Values.userId) }}
+  {{- include "predastore.takeoverIds" . | trim | nindent 2 }}
+  {{- else }}
+  runAsNonRoot: true
   {{- with int .Values.userId }}
   runAsUser: {{ . }}
   runAsGroup: {{ . }}
   fsGroup: {{ . }}
+  {{- end }}
   {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
@@ -34,11 +41,12 @@ imagePullSecrets:
   {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
 
 {{/* Takes the chart and the names of scripts, and calls run_NAME of the last. Kubernetes would expand $(...) itself. */}}
 {{- define "predastore.command" -}}
 {{- $text := "" }}
-{{- range rest . }}
+{{- range prepend (rest . | compact) "names" }}
 {{- $text = print $text ((first $).Files.Get (printf "files/%s.sh" .)) "\n" }}
 {{- end -}}
 command:
@@ -60,7 +68,7 @@ metadata:
     {{- with $jobs.podLabels }}{{ toYaml . | nindent 4 }}{{ end }}
   annotations: {{ $jobs.podAnnotations | default dict | toJson }}
 spec:
-  {{- include "predastore.pod" $chart | nindent 2 }}
+  {{- include "predastore.pod" (dict "chart" $chart) | nindent 2 }}
   {{- with ($chart.Values.affinity).nodeAffinity }}
   affinity: {nodeAffinity: {{ toJson . }}}
   {{- end }}
@@ -84,10 +92,15 @@ METRICS: {{ include "predastore.hasMetrics" . | quote }}
 MASTER_KEYS: {{ include "predastore.sortedKeys" . | quote }}
 LOST_METADATA: {{ join " " .Values.lost.metadata | quote }}
 LOST_DISKS: {{ join " " .Values.lost.disks | quote }}
+{{- if ne (include "predastore.minioRoot" .) "configSecret" }}
 S3D_ROOT_USER_FILE: /etc/predastore/root-user
 S3D_ROOT_PASSWORD_FILE: /etc/predastore/root-password
+{{- end }}
 S3D_REGION: {{ quote .Values.region }}
 S3D_PUBLIC_URL: {{ quote .Values.tlsUrl }}
+{{- if include "predastore.takesOver" . }}
+{{ include "predastore.takeoverVariables" . }}
+{{- end }}
 {{- end }}
 
 {{- define "predastore.jobVariables" -}}
@@ -111,10 +124,11 @@ NEEDS_METRICS: {{ (.Values.serviceMonitor).enabled | default "" | quote }}
 
 {{/* The volumes with the files of a node. With "candidate", that secret takes the place of those that the chart generates. */}}
 {{- define "predastore.volumes" -}}
-{{- $name := include "predastore.name" .chart -}}
+{{- $name := include "predastore.name" .chart }}
+{{- $mode := .mode | default "0400" -}}
 - name: secrets
   projected:
-    defaultMode: 0400
+    defaultMode: {{ $mode }}
     sources:
       - secret: {name: {{ .chart.Values.existingSecret | default .candidate | default $name | quote }}}
       {{- if not (or .chart.Values.existingSecret .candidate) }}
@@ -122,13 +136,14 @@ NEEDS_METRICS: {{ (.Values.serviceMonitor).enabled | default "" | quote }}
       - secret: {name: {{ $name }}-master-key{{ if ne . "1" }}-{{ . }}{{ end }}}
       {{- end }}
       {{- end }}
-- {name: settings, secret: {secretName: {{ .candidate | default (printf "%s-settings" $name) }}, defaultMode: 0400}}
+      {{- with include "predastore.minioSources" .chart }}{{ trim . | nindent 6 }}{{ end }}
+- {name: settings, secret: {secretName: {{ .candidate | default (printf "%s-settings" $name) }}, defaultMode: {{ $mode }}}}
 - {name: tmp, emptyDir: {}}
 {{- with .chart.Values.tlsSecret }}
-- {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 0400}}
+- {name: tls, secret: {secretName: {{ quote . }}, defaultMode: {{ $mode }}}}
 {{- end }}
 {{- range $at, $secret := .chart.Values.extraSecrets }}
-- {name: extra-secret-{{ $at }}, secret: {secretName: {{ quote $secret }}, defaultMode: 0400}}
+- {name: extra-secret-{{ $at }}, secret: {secretName: {{ quote $secret }}, defaultMode: {{ $mode }}}}
 {{- end }}
 {{- end }}
 
@@ -158,7 +173,7 @@ NEEDS_METRICS: {{ (.Values.serviceMonitor).enabled | default "" | quote }}
       {{- end }}
 {{- end }}
 
-{{/* A service account that may use "verbs" on the pods of the nodes, and has one more "rule". */}}
+{{/* A service account that may use "verbs" on the pods of the nodes, and has one more "rule" about the object "subject". */}}
 {{- define "predastore.account" -}}
 {{- $name := include "predastore.name" .chart }}
 {{- $account := printf "%s-%s" $name .suffix }}
@@ -171,13 +186,13 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {{ $metadata }}
 rules:
-  - {resourceNames: [{{ $name }}], {{ .rule }}}
+  - {resourceNames: [{{ .subject }}], {{ .rule }}}
   - apiGroups: [""]
     resources: [pods]
     verbs: [{{ .verbs }}]
     resourceNames:
       {{- range until (int .chart.Values.nodes) }}
-      - {{ $name }}-{{ add1 . }}
+      - {{ include "predastore.statefulSet" $.chart }}-{{ add . (include "predastore.firstPod" $.chart) }}
       {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

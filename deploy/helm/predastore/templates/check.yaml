@@ -40,6 +40,7 @@ spec:
             sources:
               - secret: {name: {{ .Values.existingSecret | default $name | quote }}, optional: true}
               - secret: {name: {{ $name }}-settings, optional: true, items: [{key: master-keys, path: key-numbers}]}
+              {{- with include "predastore.minioSources" . }}{{ trim . | nindent 14 }}{{ end }}
         # Empty directories stand in for the claims, which may be attached to another machine.
         - {name: metadata, emptyDir: {}}
         {{- range .Values.extraVolumes }}

@@ -17,7 +17,7 @@ spec:
 {{- if $isGuarded }}
 {{- $rule := "apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [patch]" }}
 ---
-{{ include "predastore.account" (dict "chart" . "suffix" "guard" "verbs" "get" "rule" $rule) }}
+{{ include "predastore.account" (dict "chart" . "suffix" "guard" "verbs" "get" "rule" $rule "subject" $name) }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -37,6 +37,9 @@ spec:
           env:
             - {name: NAME, value: {{ $name }}}
             - {name: NODES, value: "{{ int .Values.nodes }}"}
+            {{- with (.Values.minio).statefulSet }}
+            - {name: TAKEOVER_PODS, value: {{ quote . }}}
+            {{- end }}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
       serviceAccountName: {{ $name }}-guard

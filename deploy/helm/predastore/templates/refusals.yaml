@@ -55,7 +55,7 @@
 {{- end }}
 {{- end }}
 
-{{- $reserved := concat (keys (include "predastore.jobVariables" . | fromYaml)) (list "NODE" "S3D_TLS_PIN") }}
+{{- $reserved := concat (keys (include "predastore.jobVariables" . | fromYaml)) (list "NODE" "S3D_TLS_PIN" "TAKEOVER" "TAKEOVER_PODS" "TAKEOVER_PATH") }}
 {{- if $isCluster }}
 {{- $reserved = append $reserved "AWS_CA_BUNDLE" }}
 {{- end }}
@@ -79,7 +79,12 @@
 {{- end }}
 
 {{- /* The secret outlives the StatefulSet, so it gives the node count after an uninstall or during a resize. */}}
-{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "predastore.statefulSet" .) }}
+{{- $takesOver := include "predastore.takesOver" . }}
+{{- /* takeover-refusals.yaml refuses MinIO's own. */}}
+{{- if and $takesOver (ne (dig "metadata" "labels" "app.kubernetes.io/name" "" $installed) "predastore") }}
+{{- $installed = dict }}
+{{- end }}
 {{- $installedNodes := dig "spec" "replicas" 0 $installed }}
 {{- if not .Values.existingSecret }}
 {{- $kept := dig "data" dict (lookup "v1" "Secret" .Release.Namespace $name) }}
@@ -91,20 +96,24 @@
 {{- end }}
 {{- end }}
 {{- /* With an existingSecret, only the claims outlive it. */}}
-{{- if and (not $installedNodes) $isCluster }}
+{{- if and (not $installedNodes) $isCluster (not $takesOver) }}
 {{- range untilStep (add1 $nodes | int) 65 1 }}
 {{- if not (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "disk-1-%s-%d" $name .)) }}{{ break }}{{ end }}
 {{- $installedNodes = . }}
 {{- end }}
 {{- end }}
+{{- $offset := sub (include "predastore.firstPod" .) 1 }}
+{{- if and (not $offset) (regexMatch "\\b0\\b" (join " " .Values.lost.metadata)) }}
+{{- fail "lost.metadata: the ordinals of the pods begin at 1" }}
+{{- end }}
 {{- $removed := list }}
 {{- range .Values.removedNodes }}
-{{- if le (int .) $nodes }}
+{{- if le (int .) (add $nodes $offset) }}
 {{- fail (printf "removedNodes: node %d would run, but a cluster refuses the volumes of a removed node; lower nodes" (int .)) }}
 {{- end }}
 {{- $removed = append $removed (int .) }}
 {{- end }}
-{{- range untilStep (int $installedNodes) $nodes -1 }}
+{{- range untilStep (add $installedNodes $offset | int) (add $nodes $offset | int) -1 }}
 {{- if not (has . $removed) }}
 {{- $advice := printf "run 's3d admin node remove --node %d' until it is done, then add %d to removedNodes" . . }}
 {{- if not $layout.replicas }}
@@ -117,7 +126,7 @@
 {{- /* Kubernetes would refuse the StatefulSet, but only after Helm has replaced the secrets. */}}
 {{- $installedDisks := 0 }}
 {{- range dig "spec" "volumeClaimTemplates" list $installed }}
-{{- if hasPrefix "disk-" .metadata.name }}
+{{- if and (not $takesOver) (hasPrefix "disk-" .metadata.name) }}
 {{- $installedDisks = add1 $installedDisks }}
 {{- end }}
 {{- end }}

@@ -4,6 +4,7 @@
 {{- $settings := dict "nodes" $nodes "settings.toml" (printf "[s3]\n%s\n\n%s\n" .Values.s3Settings .Values.settings) }}
 {{- $keys := include "predastore.masterKeys" . }}
 {{- $_ := set $settings "master-keys" $keys }}
+{{- with include "predastore.minioClaims" . }}{{ $_ := set $settings "minio-claims" . }}{{ end }}
 {{- $provision := dict }}
 {{- $users := list }}
 {{- range $at, $user := .Values.users }}
@@ -25,6 +26,7 @@
 {{- $password := .Values.root.password | default (get $kept "root-password" | b64dec) | default (randAlphaNum 40) }}
 {{- $token := get $kept "metrics-token" | b64dec | default (randAlphaNum 40) }}
 {{- $files := dict "root-user" $user "root-password" $password "metrics-token" $token "nodes" $nodes "master-keys" $keys }}
+{{- if include "predastore.minioRoot" . }}{{ $files = omit $files "root-user" "root-password" }}{{ end }}
 {{- $_ := set $secrets "" (dict "files" $files "isKept" true) }}
 
 {{- /* Only these keys decrypt the volumes and the backups. So they outlive the release, and Kubernetes refuses to replace them. */}}
@@ -33,7 +35,7 @@
 {{- $file := printf "master%s.key" $suffix }}
 {{- $stored := dig "data" $file "" (lookup "v1" "Secret" $.Release.Namespace (printf "%s-master-key%s" $name $suffix)) }}
 {{- $key := dict $file ($stored | default (randBytes 32) | b64dec) }}
-{{- if and (hasKey $kept "root-user") (not $stored) }}
+{{- if and (or (hasKey $kept "root-user") (hasKey $kept "master-keys")) (not $stored) }}
 {{- if or (not $suffix) (get $kept "master-keys" | b64dec | splitList " " | has $number) }}
 {{- fail (printf "the secret %s-master-key%s is missing; restore it from your copy, or delete the secret %s for an empty store" $name $suffix $name) }}
 {{- else if eq $at 0 }}

@@ -1,18 +1,22 @@
 {{- $name := include "predastore.name" . }}
 {{- $isCluster := include "predastore.isCluster" . }}
-{{- $disks := untilStep 1 (add1 .Values.disks | int) 1 }}
+{{- $takesOver := include "predastore.takesOver" . }}
 {{- $scheme := include "predastore.scheme" . | upper }}
 {{- $volumes := dict }}
-{{- range $disks }}
-{{- $_ := set $volumes (printf "disk-%d" .) (dict "path" (printf "/disks/%d" .) "size" $.Values.storage.size) }}
+{{- /* A single node has no claim templates if it mounts MinIO's claims, whose names follow no pattern. */}}
+{{- $claims := empty $isCluster | ternary (.Values.minio).claims list }}
+{{- range $at, $volume := include "predastore.diskNames" . | splitList " " }}
+{{- /* The operator calls its volumes 0, 1, ... by default. */}}
+{{- $volume = empty $takesOver | ternary $volume (quote $volume) }}
+{{- $_ := set $volumes $volume (dict "path" (printf "/disks/%d" (add1 $at)) "size" $.Values.storage.size) }}
 {{- end }}
-{{- if $isCluster }}
+{{- if include "predastore.hasMetadataVolume" . }}
 {{- $_ := set $volumes "metadata" (dict "path" "/var/lib/predastore" "size" .Values.storage.metadataSize) }}
 {{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $name }}
+  name: {{ include "predastore.statefulSet" . }}
   labels: {{- include "predastore.labels" . | nindent 4 }}
   annotations:
     predastore/volume-sizes: {{ include "predastore.volumeSizes" . | quote }}
@@ -21,7 +25,7 @@ metadata:
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ int .Values.nodes }}
-  ordinals: {start: 1}
+  ordinals: {start: {{ include "predastore.firstPod" . }}}
   # The first node is ready only when a majority runs.
   podManagementPolicy: Parallel
   # Kubernetes would stop the next node of a cluster before healing ends. The job "update" waits for that.
@@ -40,7 +44,7 @@ spec:
         checksum/settings: {{ toJson $settings | sha256sum }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
-      {{- include "predastore.pod" . | nindent 6 }}
+      {{- include "predastore.pod" (dict "chart" . "isNode" true) | nindent 6 }}
       automountServiceAccountToken: false
       # Longer than a graceful shutdown takes.
       terminationGracePeriodSeconds: 60
@@ -61,7 +65,7 @@ spec:
       containers:
         - name: s3d
           {{- include "predastore.image" . | nindent 10 }}
-          {{- include "predastore.command" (list . "node") | nindent 10 }}
+          {{- include "predastore.command" (list . (and $takesOver "takeover") "node") | nindent 10 }}
           env:
             {{- include "predastore.env" (include "predastore.nodeVariables" .) | trim | nindent 12 }}
             - name: NODE
@@ -115,10 +119,14 @@ spec:
             - {{ toJson . }}
             {{- end }}
       volumes:
-        {{- include "predastore.volumes" (dict "chart" .) | nindent 8 }}
+        {{- include "predastore.volumes" (dict "chart" . "mode" (include "predastore.nodeSecretMode" .)) | nindent 8 }}
+        {{- range $at, $claim := $claims }}
+        - {name: disk-{{ add1 $at }}, persistentVolumeClaim: {claimName: {{ quote $claim }}}}
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
+  {{- if not $claims }}
   volumeClaimTemplates:
     {{- range $volume, $of := $volumes }}
     - metadata: {name: {{ $volume }}}
@@ -130,3 +138,4 @@ spec:
         resources:
           requests: {storage: {{ $of.size }}}
     {{- end }}
+  {{- end }}

@@ -1,6 +1,7 @@
 {{- $name := include "predastore.name" . }}
+{{- $set := include "predastore.statefulSet" . }}
 {{- $rule := "apiGroups: [apps], resources: [statefulsets], verbs: [get]" }}
-{{- include "predastore.account" (dict "chart" . "suffix" "update" "verbs" "get, delete" "rule" $rule) }}
+{{- include "predastore.account" (dict "chart" . "suffix" "update" "verbs" "get, delete" "rule" $rule "subject" $set) }}
 ---
 apiVersion: batch/v1
 kind: Job

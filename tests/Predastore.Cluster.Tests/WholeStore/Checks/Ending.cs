@@ -19,6 +19,7 @@ internal static class Ending
         await run.Gateway.HealAsync();
         await run.QuiesceAsync();
         await PeerSteps.FinishMigrationsAsync(run);
+        await TakeoverSteps.FinishAsync(run);
         await run.VerifyAsync();
         await PeerSteps.CompareAsync(run);
 

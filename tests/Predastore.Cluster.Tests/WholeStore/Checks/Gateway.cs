@@ -12,6 +12,9 @@ namespace Predastore.Cluster.Tests.WholeStore.Checks;
 /// </summary>
 internal sealed class Gateway(Site site, Connections connections, Action<string> log)
 {
+    /// <summary>The exit code of a command that the state of the store does not allow.</summary>
+    public const int Refused = 6;
+
     public static readonly TimeSpan Retrying = TimeSpan.FromSeconds(20);
 
     private static readonly TimeSpan Patient = TimeSpan.FromSeconds(60), Impatient = TimeSpan.FromSeconds(3);
@@ -99,7 +102,10 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
     }
 
     /// <summary>Runs a command that must succeed. An operator repeats one that failed while the site was disturbed.</summary>
-    public async Task<string> CommandAsync(params string[] words)
+    public Task<string> CommandAsync(params string[] words) => CommandAsync(words, () => Task.FromResult(false));
+
+    /// <summary>The same, but the store may refuse the command if a check afterwards shows that it had nothing to do.</summary>
+    public async Task<string> CommandAsync(string[] words, Func<Task<bool>> isPointless)
     {
         CommandResult? result = null;
         await RepeatAsync(Service.Whole, async () =>
@@ -107,8 +113,9 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
             Func<bool> wasCalm = Trouble.Watch();
             result = await TryCommandAsync(words);
             string problem = $"s3d {string.Join(' ', words)} exited with {result.ExitCode}: {result.Output}{result.Error}";
-            Finding.Unless(result.ExitCode == 0 || !wasCalm(), "a command failed without a fault", () => problem);
-            return result.ExitCode == 0 ? null : problem;
+            bool isDone = result.ExitCode == 0 || (result.ExitCode == Refused && await isPointless());
+            Finding.Unless(isDone || !wasCalm(), "a command failed without a fault", () => problem);
+            return isDone ? null : problem;
         });
         return result!.Output;
     }
@@ -136,7 +143,8 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
     {
         Func<bool> wasCalm = Trouble.Watch();
         CommandResult result = await TryCommandAsync(["admin", .. line.Split(' ')]);
-        Finding.Unless(result.ExitCode is 0 or 6 || !wasCalm(), "a command failed without a fault", () => $"{line}: {result}");
+        Finding.Unless(
+            result.ExitCode is 0 or Refused || !wasCalm(), "a command failed without a fault", () => $"{line}: {result}");
         return result.ExitCode == 0;
     }
 

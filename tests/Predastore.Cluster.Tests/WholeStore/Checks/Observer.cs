@@ -11,6 +11,9 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
     /// <summary>Set for a store that is still receiving changes: a version may then be gone between two requests.</summary>
     public bool IsFollowing { get; init; }
 
+    /// <summary>Set for a peer, which need not have what is still in MinIO's format.</summary>
+    public bool LacksUnconverted { get; init; }
+
     public static string Describe(IEnumerable<ObjectVersion> versions) => $"[{string.Join(",\n    ", versions)}]";
 
     public static bool Matches(ImmutableList<ObjectVersion> expected, ImmutableList<ObjectVersion> seen)
@@ -43,7 +46,10 @@ internal sealed class Observer(Gateway gateway, StoreModel model)
         if (!(await gateway.SettleAsync(new Request("HEAD", name))).IsSuccess)
             return $"the bucket {name} is missing";
         Bucket seen = await BucketAsync(name);
-        if (expected.Keys.Keys.Union(seen.Keys.Keys).FirstOrDefault(key => !Matches(expected[key], seen[key])) is { } wrong)
+        bool Differs(string key) => LacksUnconverted
+            ? !Matches(expected.WithoutUnconverted(key, expected[key]), expected.WithoutUnconverted(key, seen[key]))
+            : !Matches(expected[key], seen[key]);
+        if (expected.Keys.Keys.Union(seen.Keys.Keys).FirstOrDefault(Differs) is { } wrong)
             return $"{name}/{Request.Brief(wrong)} has\n    {Describe(seen[wrong])} instead of\n    {Describe(expected[wrong])}";
         if (!comparesSettings)
             return null;

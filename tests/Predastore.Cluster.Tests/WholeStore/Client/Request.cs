@@ -57,11 +57,9 @@ internal sealed record Request(string Method, string Bucket, string? Key = null)
     public Request With(string name, object? value)
         => value is null ? this : this with { Headers = Headers.SetItem(name, $"{value}") };
 
-    public Request Sending(string document)
-    {
-        byte[] bytes = Encoding.UTF8.GetBytes(document);
-        return With("content-md5", Convert.ToBase64String(MD5.HashData(bytes))) with { Body = bytes };
-    }
+    public Request Sending(string document) => Sending(Encoding.UTF8.GetBytes(document));
+
+    public Request Sending(byte[] body) => With("content-md5", Convert.ToBase64String(MD5.HashData(body))) with { Body = body };
 
     public override string ToString()
     {

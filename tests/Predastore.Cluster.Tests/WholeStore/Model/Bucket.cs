@@ -4,6 +4,9 @@ namespace Predastore.Cluster.Tests.WholeStore.Model;
 
 internal enum Versioning { Off, Enabled, Suspended }
 
+/// <summary>Where a running migration gets the objects of a bucket.</summary>
+internal enum Source { None, Peer, MinioDrives }
+
 /// <summary>A version, or without a name a delete marker. What the store chooses is null until it has been seen once.</summary>
 /// <param name="Name">Names its bytes in <see cref="StoreModel.Bodies"/>. The object has it as user metadata.</param>
 internal sealed record ObjectVersion(string? Name)
@@ -56,7 +59,12 @@ internal sealed record Bucket(string Name)
 
     public bool IsReplicated { get; init; }
 
-    public bool IsMigrating { get; set; }
+    public Source Source { get; set; }
+
+    public bool IsMigrating => Source != Source.None;
+
+    /// <summary>The bucket as MinIO left it.</summary>
+    public Bucket? InMinio { get; init; }
 
     public bool IsPublic => Settings.GetValueOrDefault("policy")?.StartsWith("public", StringComparison.Ordinal) == true;
 
@@ -71,6 +79,11 @@ internal sealed record Bucket(string Name)
     }
 
     public ObjectVersion? Current(string key) => this[key] is [{ Name: not null } newest, ..] ? newest : null;
+
+    /// <summary>Leaves out the versions that may still be in MinIO's format.</summary>
+    public ImmutableList<ObjectVersion> WithoutUnconverted(string key, ImmutableList<ObjectVersion> versions)
+        => versions.RemoveAll(version
+            => Source == Source.MinioDrives && InMinio![key].Exists(old => (old.Id, old.Name) == (version.Id, version.Name)));
 
     /// <summary>The versions of a key after a write, or with a delete marker after a deletion that names no version.</summary>
     public ImmutableList<ObjectVersion> After(ImmutableList<ObjectVersion> versions, ObjectVersion written) => Versioning switch

@@ -1,4 +1,6 @@
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Migration;
+using Predastore.Cluster.Tests.Takeover;
 using Predastore.Cluster.Tests.WholeStore.Client;
 
 namespace Predastore.Cluster.Tests.WholeStore.Servers;
@@ -53,6 +55,9 @@ internal sealed class Site
     /// <summary>More options for the next starts.</summary>
     public string[] Options { get; set; } = [];
 
+    /// <summary>True while the founders start with the flag and the KMS key of a takeover.</summary>
+    public bool ImportsMinio { get; set; }
+
     public string Repository => _machines.Hosts.PathOf($"repository-{Hosts[0].Number}");
 
     public S3dProcess this[Member host] => _machines.Hosts[host.Number];
@@ -70,9 +75,47 @@ internal sealed class Site
         Dictionary<string, string> variables = Variables();
         if (_deployment.HasLittleMemory)
             variables["DOTNET_GCTotalPhysicalMemory"] = "10000000";
+        string[] line = ["server", .. disks, .. tls, .. Options, "--console-address", "off", "--stop-grace", "0"];
+        if (ImportsMinio && host.IsFounder)
+        {
+            line = [.. line, TakeoverLab.Flag];
+            (variables[TakeoverLab.KmsVariable], variables[TakeoverLab.LimitVariable]) = (OtherStore.KmsSecret, "1KiB");
+        }
+
+        _machines.Hosts.StartLine(host.Number, line, host.Program, await _machines.EnterAsync(host.Number), variables);
+        host.IsRunning = true;
+    }
+
+    /// <summary>
+    /// Starts MinIO instead of the store, with the same address, certificate and root key. One process gets the drives of all
+    /// hosts, which gives the same files: a new distributed MinIO serves long before it has formatted its last drive.
+    /// </summary>
+    public async Task StartMinioAsync(Member host)
+    {
+        string home = Directory.CreateDirectory(_machines.Hosts.PathOf("minio")).FullName;
+        if (_machines.CaFile is { } file)
+        {
+            File.Copy(file, Path.Combine(home, "public.crt"));
+            File.Copy(Path.ChangeExtension(file, "key"), Path.Combine(home, "private.key"));
+        }
+
+        Dictionary<string, string> variables = new()
+        {
+            ["HOME"] = home,
+            ["MINIO_ROOT_USER"] = Caller.Root.KeyId!,
+            ["MINIO_ROOT_PASSWORD"] = Caller.Root.Secret,
+            [TakeoverLab.KmsVariable] = OtherStore.KmsSecret,
+            ["MINIO_BROWSER"] = "off",
+            ["MINIO_UPDATE"] = "off",
+            // Otherwise it fills gigabytes of buffers at its start.
+            ["MINIO_CI_CD"] = "1",
+            ["MINIO_COMPRESSION_ENABLE"] = "on",
+            ["MINIO_COMPRESSION_ALLOW_ENCRYPTION"] = "on",
+        };
         _machines.Hosts.StartLine(
-            host.Number, ["server", .. disks, .. tls, .. Options, "--console-address", "off", "--stop-grace", "0"], host.Program,
-            await _machines.EnterAsync(host.Number), variables);
+            host.Number, ["server", "--certs-dir", home, .. Hosts.SelectMany(Directories)],
+            OtherStore.Program(_deployment.Minio!),
+            [.. await _machines.Network.EnterAsync(host.Number), .. _machines.Drives.Enter], variables);
         host.IsRunning = true;
     }
 

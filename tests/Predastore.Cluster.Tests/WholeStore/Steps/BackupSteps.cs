@@ -58,7 +58,7 @@ internal static class BackupSteps
         foreach (Member host in run.Site.Hosts)
             await run.Site.StartAsync(host);
         await run.Gateway.ReadyAsync();
-        await run.Gateway.AdminAsync("recovery resume");
+        await run.Gateway.AdminAsync(run.Minio is null ? "recovery resume" : "recovery resume --migrations");
         await run.Gateway.HealAsync();
         await run.VerifyAsync();
     }

@@ -114,7 +114,8 @@ internal static class BucketSteps
 
     private static async Task<bool> VersioningAsync(Run run)
     {
-        if (run.AnyBucket(one => one is { HasObjectLock: false, IsReplicated: false, IsMigrating: false }) is not { } bucket)
+        if (run.AnyBucket(
+            one => one is { HasObjectLock: false, IsReplicated: false, Source: not Source.Peer }) is not { } bucket)
             return false;
         bucket.Versioning = bucket.Versioning == Versioning.Enabled ? Versioning.Suspended : Versioning.Enabled;
         await run.Gateway.MustAsync(VersioningOf(bucket), run.Random);
@@ -161,7 +162,7 @@ internal static class BucketSteps
 
     private static async Task<bool> QuotaAsync(Run run)
     {
-        if (run.AnyBucket(one => one != run.Model.Buckets[0] && !one.IsMigrating) is not { } bucket)
+        if (run.AnyBucket(one => one != run.Model.Buckets[0] && one.Source != Source.Peer) is not { } bucket)
             return false;
         long bytes = Math.Max(1, run.Model.UsedBytes(bucket) + run.Random.Size());
         await SetQuotaAsync(run, bucket, bucket.QuotaBytes is not null && run.Random.Chance(60) ? null : bytes);
@@ -171,8 +172,12 @@ internal static class BucketSteps
     // Without versioning the rule expires objects, and with it noncurrent versions that have no lock.
     private static async Task<bool> ExpireAsync(Run run)
     {
-        if (run.AnyBucket(one => one is { IsReplicated: false, IsMigrating: false, Keys.IsEmpty: false }) is not { } bucket)
+        if (run.AnyBucket(one => one is { IsReplicated: false, Source: not Source.Peer, Keys.IsEmpty: false }) is not { } bucket)
             return false;
+
+        // A rule applies to a version in MinIO's format only once that has been read.
+        if (bucket.IsMigrating)
+            await run.VerifyAsync();
         await StorageSteps.ShortenDaysAsync(run);
         await (run.Peer?.HealAsync() ?? Task.CompletedTask);
         (string prefix, bool isVersioned) = (run.Random.Of("", "a/", "b"), bucket.Versioning != Versioning.Off);

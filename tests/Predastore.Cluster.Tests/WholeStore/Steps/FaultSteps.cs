@@ -37,6 +37,14 @@ internal static class FaultSteps
             await run.Gateway.HealAsync();
         Member host = trouble.Victim?.Host ?? run.Random.Any(run.Site.Hosts)!;
         trouble.Victim = (host, trouble.Victim?.Drive is > 0 and int drive ? drive : run.Random.Any(host.Drives));
+        if (run.Minio is { Lost: [.., int lost] } files
+            && !files.Survives(run.Site.IsCluster ? host.Drives : [trouble.Victim.Value.Drive]))
+        {
+            // Nothing heals MinIO's files, so the fault must hit what has already lost them.
+            await run.Gateway.HealAsync();
+            trouble.Victim = (run.Site.Hosts.Single(one => one.Drives.Contains(lost)), lost);
+        }
+
         trouble.Disturb(recoverySeconds);
         return trouble.Victim.Value;
     }
@@ -138,6 +146,7 @@ internal static class FaultSteps
         run.Log($"drive {drive} of host {host.Number} is replaced with an empty one");
         await run.Site.StopAsync(host, isOrderly: false);
         await run.Machines.Drives.ReplaceAsync(drive);
+        run.Minio?.Lose(drive);
         await run.Site.StartAsync(host);
         run.Site.Trouble.NeedsScrub = true;
         return true;

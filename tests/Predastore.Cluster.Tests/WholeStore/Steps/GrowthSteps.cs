@@ -80,6 +80,8 @@ internal static class GrowthSteps
         JsonNode? disk = run.Random.Any(disks.Where(one => disks.Count(other => (int)other["node"]! == (int)one["node"]!) > 1));
         if (disk is null || disks.Length <= (int)status["ring"]!["data"]! + (int)status["ring"]!["parity"]!)
             return false;
+        if (await TakeoverSteps.RefusesDrainAsync(run, disk))
+            return true;
         await run.Gateway.AdminAsync($"disk drain --id {disk["id"]}");
         if (run.Random.Chance(50))
             await run.Gateway.HealAsync();

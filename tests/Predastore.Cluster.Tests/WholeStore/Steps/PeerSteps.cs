@@ -58,7 +58,8 @@ internal static class PeerSteps
         if (role != PeerRole.ReplicationTarget)
             return;
         var source = new Bucket("source") { Versioning = Versioning.Enabled, IsReplicated = true };
-        await BucketSteps.CreateAsync(run, source);
+        if (run.Deployment.Minio is null)
+            await BucketSteps.CreateAsync(run, source);
         await peer.MustAsync(new Request("PUT", "copy"));
         await peer.MustAsync(BucketSteps.VersioningOf(source with { Name = "copy" }));
         await run.Gateway.MustAsync(new Request("PUT", source.Name).Ask("replication").Sending(
@@ -78,7 +79,7 @@ internal static class PeerSteps
     {
         if (run.Deployment.Peer is not (PeerRole.Standby or PeerRole.ReplicationTarget))
             return false;
-        var observer = new Observer(await HealthyAsync(run), run.Model) { IsFollowing = true };
+        var observer = new Observer(await HealthyAsync(run), run.Model) { IsFollowing = true, LacksUnconverted = true };
         Bucket? source = run.Model.Buckets.Find(bucket => bucket.IsReplicated);
         if (source is not null)
             await run.Gateway.AdminAsync($"replication resume --bucket {source.Name}");
@@ -86,7 +87,7 @@ internal static class PeerSteps
         await Finding.UnlessWithinAsync(330, "the peer does not catch up", ()
             => source is null ? observer.DifferenceAsync(run.Model.Buckets)
                 : observer.DifferenceAsync(source, "copy", comparesSettings: false));
-        if (source is not { Keys.IsEmpty: false })
+        if (source is not { Keys.IsEmpty: false, IsMigrating: false })
             return true;
 
         // The comparison skips the versions whose arrival the source has not recorded yet.
@@ -100,10 +101,10 @@ internal static class PeerSteps
 
     public static async Task FinishMigrationsAsync(Run run)
     {
-        foreach (Bucket bucket in run.Model.Buckets.Where(one => one.IsMigrating))
+        foreach (Bucket bucket in run.Model.Buckets.Where(one => one.Source == Source.Peer))
         {
             await run.Gateway.AdminAsync($"migrate finish --remote peer --bucket {bucket.Name} --wait --timeout 50");
-            bucket.IsMigrating = false;
+            bucket.Source = Source.None;
         }
     }
 
@@ -121,10 +122,11 @@ internal static class PeerSteps
         return true;
     }
 
-    // Open uploads, rewind history and backups belong to one site.
+    // Open uploads, rewind history, backups and MinIO's files belong to one site.
     private static async Task LeaveSiteAsync(Run run)
     {
         await run.QuiesceAsync();
+        await TakeoverSteps.FinishAsync(run);
         await GrowthSteps.FinishUpgradeAsync(run, await HealthyAsync(run));
         foreach (Bucket bucket in run.Model.Buckets)
             await MultipartSteps.AbortAllAsync(run, bucket.Name);
@@ -173,7 +175,7 @@ internal static class PeerSteps
     // The bucket joins the model at the cutover, while its data may still be at the source.
     private static async Task<bool> MigrateAsync(Run run)
     {
-        if (run.Model.Buckets.Count >= BucketSteps.BucketsMax || run.Model.Buckets.Exists(one => one.IsMigrating))
+        if (run.Model.Buckets.Count >= BucketSteps.BucketsMax || run.Model.Buckets.Exists(one => one.Source == Source.Peer))
         {
             await FinishMigrationsAsync(run);
             return false;
@@ -199,7 +201,7 @@ internal static class PeerSteps
         await run.Gateway.AdminAsync($"migrate limit --remote peer --bytes-per-second {random.Of("1MB", "none")}");
         await WriteAsync();
         await run.Gateway.AdminAsync($"migrate cutover --remote peer --bucket {name}");
-        Bucket bucket = await new Observer(source, run.Model).BucketAsync(name) with { IsMigrating = true };
+        Bucket bucket = await new Observer(source, run.Model).BucketAsync(name) with { Source = Source.Peer };
         run.Model.Buckets.Add(bucket);
         return true;
     }

@@ -23,20 +23,22 @@ internal static class WriteSteps
     ];
 
     /// <summary>Chooses the name, encryption, tags, ACL and locks of a new version, and asks for them.</summary>
-    public static (Request Request, ObjectVersion Version) Describe(Run run, Bucket bucket, Request request, string name)
+    /// <remarks>MinIO gets no ACL, which it would ignore, and no SSE-C, which would keep its migration open.</remarks>
+    public static (Request Request, ObjectVersion Version) Describe(
+        Run run, Bucket bucket, Request request, string name, bool isForMinio = false)
     {
         Random random = run.Random;
         string? encryption = random.Chance(55) ? null : random.Any(
         [
             ObjectVersion.Default, .. run.Model.KmsKeys.Select(key => "aws:kms " + key),
-            .. run.Deployment.TlsEngine is null ? Array.Empty<string>() : [ObjectVersion.CustomerKey],
+            .. run.Deployment.TlsEngine is null || isForMinio ? Array.Empty<string>() : [ObjectVersion.CustomerKey],
         ]);
         bool isRoot = request.Caller == Caller.Root, locks = isRoot && bucket.HasObjectLock;
         var version = new ObjectVersion(name)
         {
             Encryption = encryption ?? bucket.Encryption,
             Tags = isRoot && random.Chance(20) ? $"step={random.Next(1000)}" : "",
-            IsPublic = isRoot && !bucket.IsReplicated && random.Chance(10),
+            IsPublic = isRoot && !bucket.IsReplicated && !isForMinio && random.Chance(10),
             HasLegalHold = locks && random.Chance(15),
             HasRetention = locks && random.Chance(15),
         };
@@ -123,7 +125,7 @@ internal static class WriteSteps
     {
         string key = run.Random.Key();
         if (run.AnyVersion() is not var (bucket, old, _) || bucket.Current(old) is not { } source || old == key
-            || old.EndsWith('/') || key.EndsWith('/') || bucket.IsMigrating)
+            || old.EndsWith('/') || key.EndsWith('/') || bucket.Source == Source.Peer)
             return false;
         Request request = new Request("PUT", bucket.Name, key).Ask("renameObject")
             .With("x-amz-rename-source", $"/{bucket.Name}/{Request.Escape(old)}");

@@ -144,6 +144,17 @@ public sealed class MinioStartSpecs : IDisposable
     }
 
     [Fact]
+    public async Task Import_limit_should_be_checked_and_named_if_nothing_is_imported()
+    {
+        Assert.Null(await _server.RunAsync("server @/d --import-bytes-per-second 10Mb/s --import-minio"));
+        Assert.Matches("^s3d: --import-bytes-per-second.*a size such as 100MB, or none", _server.Error);
+
+        _server.Variables["S3D_IMPORT_BYTES_PER_SECOND"] = "10MB/s";
+        await _server.StartAsync("server @/d");
+        Assert.Contains("S3D_IMPORT_BYTES_PER_SECOND has no effect without --import-minio", _server.Error);
+    }
+
+    [Fact]
     public async Task Empty_list_of_origins_should_allow_none()
     {
         _server.Temp.Write("s.toml", "[s3]\ncors_origins = []");

@@ -1,8 +1,8 @@
 using System.Text;
 
-namespace Predastore.Host.Nodes;
+namespace Predastore.Host.Terminal;
 
-/// <summary>Writes for as long as somebody can read it. What comes after the end of a terminal is dropped, and fails nobody.</summary>
+/// <summary>Drops all output after the first write error, such as that of a closed terminal.</summary>
 internal sealed class LastingWriter(TextWriter inner) : TextWriter
 {
     private volatile bool _ended;

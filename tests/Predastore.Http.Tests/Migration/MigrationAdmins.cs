@@ -1,0 +1,17 @@
+using Predastore.Actors.Migration;
+using Predastore.Http.Admin;
+using Predastore.Http.Migration;
+using Predastore.Http.Remotes;
+using Predastore.Http.Requests;
+
+namespace Predastore.Http.Tests.Migration;
+
+/// <summary>The admin actions of migrations on a gateway without disks.</summary>
+internal static class MigrationAdmins
+{
+    public static IEnumerable<AdminAction> Of(Gate gate, string account)
+    {
+        var service = new MigrationService(gate.Store, row => RemoteStore.Open(row, gate.Masters, gate.Time), gate.Time);
+        return new MigrationAdmin(gate, account, new MigrationNode(service, () => true)).Actions();
+    }
+}
