@@ -122,6 +122,7 @@ esac
 
 export CHAOS_ORPHAN_SECONDS=${CHAOS_ORPHAN_SECONDS:-900} CHAOS_ORPHAN_INTERVAL=${CHAOS_ORPHAN_INTERVAL:-0}
 export CHAOS_LONG=1
+use_fresh_seed
 export CHAOS_REPORT=${CHAOS_REPORT:-$ROOT/artifacts/chaos.txt}
 mkdir -p "$(dirname "$CHAOS_REPORT")"
 if [[ ${CHAOS_PRECOMPILED:-} == 1 ]]; then

@@ -13,14 +13,29 @@ SECONDS_EACH=${CLIENT_SECONDS:-180}
 mkdir -p "$CLIENTS/bin" "$CLIENTS/work" "$CLIENTS/python"
 export PATH=$PATH:$CLIENTS/python/bin:/usr/sbin PYTHONPATH=$CLIENTS/python
 
+# Prints the package and the program for each download of the gate. The gate uses no other version, whatever is on the PATH.
+pinned() {
+  case $1 in
+    actionlint) echo actionlint=1.7.12 actionlint ;;
+    minio) echo minio-server=2025.01.20.14.49.07 minio ;;
+    minio-mc) echo minio-client=2025.08.13.08.35.41 mc ;;
+    shellcheck) echo shellcheck=0.11.0 shellcheck ;;
+    *) return 1 ;;
+  esac
+}
+
 have() {
+  local pin
+  if pin=$(pinned "$1"); then
+    pin=${pin% *}
+    grep -qsF "/conda/${pin/=/-}/" "$CLIENTS/bin/$1"
+    return
+  fi
   case $1 in
     boto3) python3 -c 'import boto3' 2> /dev/null ;;
     sdk-js) [[ -d $CLIENTS/js/node_modules/@aws-sdk/s3-request-presigner ]] ;;
     sdk-js-2) [[ -d $CLIENTS/js-2/node_modules/aws-sdk ]] ;;
     playwright) [[ -d $CLIENTS/console/node_modules/playwright-core && -d $CLIENTS/console/node_modules/oidc-provider ]] ;;
-    # Debian's mc is a file manager.
-    minio-mc) [[ -x $CLIENTS/bin/minio-mc ]] ;;
     *) command -v "$1" > /dev/null ;;
   esac
 }
@@ -62,10 +77,10 @@ from_python() {
   timeout "$SECONDS_EACH" python3 -m pip install --quiet --target "$CLIENTS/python" "$@"
 }
 
-#   from_conda PACKAGE[=VERSION] PROGRAM NAME
+#   from_conda PACKAGE[=VERSION] PROGRAM NAME [FLAG...]
 from_conda() {
   local to=$CLIENTS/conda/${1/=/-}
-  timeout "$SECONDS_EACH" micromamba create --yes --quiet --prefix "$to" --override-channels -c conda-forge "$1" \
+  timeout "$SECONDS_EACH" micromamba create --yes --quiet --prefix "$to" --override-channels -c conda-forge "$1" "${@:4}" \
     && printf '#!/bin/sh\nexec "%s" "$@"\n' "$to/bin/$2" > "$CLIENTS/bin/$3" && chmod 755 "$CLIENTS/bin/$3"
 }
 
@@ -75,10 +90,16 @@ from_npm() {
 }
 
 download() {
+  local pin
+  if pin=$(pinned "$1"); then
+    # They need only the system's C library, and the versions of their dependencies would float.
+    from_conda "${pin% *}" "${pin#* }" "$1" --no-deps
+    return
+  fi
   case $1 in
     aws) from_python awscli ;;
     boto3) from_python boto3 ;;
-    rclone | restic | shellcheck) from_debian "/usr/bin/$1" "$1" ;;
+    rclone | restic) from_debian "/usr/bin/$1" "$1" ;;
     s3cmd) from_debian /usr/bin/s3cmd s3cmd python3-dateutil python3-six || from_python s3cmd ;;
     nats-server) from_debian /usr/sbin/nats-server nats-server ;;
     promtool) from_debian /usr/bin/promtool promtool || from_debian /usr/bin/promtool prometheus ;;
@@ -91,8 +112,6 @@ download() {
     slapd) from_debian /usr/sbin/slapd slapd ;;
     caddy | traefik | mailpit) from_conda "$1" "$1" "$1" ;;
     playwright) from_npm console playwright-core@1.64.1 axe-core@4 oidc-provider@8.8.1 ;;
-    minio-mc) from_conda minio-client mc minio-mc ;;
-    minio) from_conda minio-server minio minio ;;
     minio-2024) from_conda minio-server=2024.02.06 minio minio-2024 ;;
     minio-2023) from_conda minio-server=2023.08.23 minio minio-2023 ;;
     minio-python) from_conda minio=7.2.20 python minio-python ;;
@@ -100,7 +119,6 @@ download() {
     garage) from_conda garage garage garage ;;
     vault) from_conda vault vault vault ;;
     weed) from_conda seaweedfs weed weed ;;
-    actionlint) from_conda actionlint actionlint actionlint ;;
     helm) from_conda kubernetes-helm helm helm ;;
     *) die "there is no way to download '$1'" ;;
   esac
@@ -114,6 +132,10 @@ for name in "$@"; do
     : > "$CLIENTS/tried-$name"
     (download "$name") > "$CLIENTS/work/$name.log" 2>&1 < /dev/null
   fi
-  have "$name" || echo "clients.sh: could not download $name; see $CLIENTS/work/$name.log"
+  if have "$name"; then
+    rm -f "$CLIENTS/tried-$name"
+  else
+    echo "clients.sh: could not download $name; see $CLIENTS/work/$name.log"
+  fi
 done
 exit 0

@@ -76,6 +76,13 @@ add_loopback_alias() {
   ifconfig lo0 | grep -q "inet $1 " || sudo ifconfig lo0 alias "$1" up
 }
 
+# Gives the tests random inputs that they have not had before, unless TEST_SEED names some.
+use_fresh_seed() {
+  export TEST_SEED=${TEST_SEED:-$((RANDOM * 30000 + RANDOM))}
+  [[ $TEST_SEED =~ ^[0-9]{1,9}$ ]] || die "TEST_SEED is '$TEST_SEED'; set it to a number of at most nine digits, or unset it"
+  echo "TEST_SEED=$TEST_SEED"
+}
+
 require_dotnet() {
   command -v dotnet > /dev/null || die "dotnet is not on the PATH; install the .NET 11 SDK"
 }
@@ -125,6 +132,11 @@ with_lock() {
   else
     "$@"
   fi
+}
+
+# Runs clients.sh, one run at a time.
+get_clients() {
+  with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" "$@"
 }
 
 # True if a file that a build reads or copies is newer than the file $1, or one was removed: then its folder is newer. Folders of

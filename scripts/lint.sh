@@ -2,6 +2,7 @@
 # Checks new files with dotnet format, the limit of 130 columns, ShellCheck, ESLint, tsc --checkJs and actionlint.
 #   scripts/lint.sh            check; the exit code is 0 only if no check finds anything
 #   scripts/lint.sh --fix      let dotnet format and ESLint mend what they can, then check
+#   scripts/lint.sh --history  also compare the list of older files with that of each earlier commit
 #   scripts/lint.sh --moved    update the list of older files after some were moved or deleted
 # A file is new unless scripts/lint/older-files.txt lists it. The build's analyzers check the style rules of C# in all files.
 set -euo pipefail
@@ -76,8 +77,8 @@ check_list_length() {
 }
 
 check_actionlint() {
-  command -v actionlint > /dev/null || scripts/clients.sh actionlint
-  actionlint -oneline "$@"
+  get_clients actionlint shellcheck
+  "$CLIENTS/bin/actionlint" -oneline -shellcheck "$CLIENTS/bin/shellcheck" -pyflakes '' "$@"
 }
 
 check_columns() {
@@ -93,8 +94,8 @@ check_format() {
 }
 
 check_shellcheck() {
-  command -v shellcheck > /dev/null || scripts/clients.sh shellcheck
-  shellcheck --external-sources --format gcc "$@"
+  get_clients shellcheck
+  "$CLIENTS/bin/shellcheck" --external-sources --format gcc "$@"
 }
 
 check_eslint() {
@@ -141,21 +142,21 @@ WORK=$(mktemp -d)
 trap 'rm -rf "$WORK"' EXIT
 FIX=0
 case $* in
-  '') ;;
+  '' | --history) ;;
   --fix) FIX=1 ;;
   --moved)
     follow_moves
     exit
     ;;
   *)
-    sed -n '2,6s/^# \{0,1\}//p' scripts/lint.sh >&2
+    sed -n '2,7s/^# \{0,1\}//p' scripts/lint.sh >&2
     exit 2
     ;;
 esac
 
 unlisted_files > "$WORK/new"
 echo "$OLDER" | check list check_list
-echo "$OLDER" | check 'list length' check_list_length
+[[ $* != --history ]] || echo "$OLDER" | check 'list length' check_list_length
 new_files '\.cs$' | check 'dotnet format' check_format
 new_shell_scripts | check ShellCheck check_shellcheck
 new_files '^\.github/workflows/' | check actionlint check_actionlint

@@ -62,8 +62,17 @@ timed() (
 )
 
 # Prints a table of the phases on standard input. They overlap, so it also says when each one began.
+#   print_phases 'NAME=SECONDS,...'    the budgets of some phases, or nothing
 print_phases() {
-  printf '%-36s %6s %6s\n' '--- phases (minutes:seconds)' began took
-  { sort -s -t $'\t' -k 2,2n && phase_row all 0; } \
-    | awk -F '\t' '{ printf "%-36s %3d:%02d %3d:%02d\n", $1, $2 / 60, $2 % 60, $3 / 60, $3 % 60 }'
+  { sort -s -t $'\t' -k 2,2n && phase_row all 0; } | awk -F '\t' -v budgets="$1" '
+    function clock(seconds) { return sprintf("%3d:%02d", seconds / 60, seconds % 60) }
+    BEGIN {
+      n = split(budgets, word, /[=,]/)
+      for (i = 1; i < n; i += 2) budget[word[i]] = word[i + 1] + 0
+      printf "%-36s %6s %6s%s\n", "--- phases (minutes:seconds)", "began", "took", n ? " budget" : ""
+    }
+    {
+      beside = $1 in budget ? " " clock(budget[$1]) ($3 > budget[$1] ? "  over its budget" : "") : ""
+      printf "%-36s %s %s%s\n", $1, clock($2), clock($3), beside
+    }'
 }

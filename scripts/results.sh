@@ -73,38 +73,14 @@ print_failures() {
     }'
 }
 
-# Prints the lines of a list of skips (see .ci/skips.txt) as rows: long|other, reason, name.
-#   listed_skips FILE
-listed_skips() {
-  awk -v OFS='\t' '
-    /^(long|other): / { kind = substr($1, 1, length($1) - 1); reason = substr($0, length($1) + 2) }
-    /^ +[^ #]/ { print kind, reason, $1 }' "$1"
-}
-
-# Copies the rows on standard input, and turns each skip that the rows of listed_skips do not allow into a failure.
-#   judge_skips FILE-WITH-ROWS-OF-THE-LIST WHAT-TO-SAY
+# Copies the rows on standard input, and turns each skip into a failure, unless it has the reason $1.
 judge_skips() {
-  awk -F '\t' -v OFS='\t' -v list="$1" -v say="$2" '
-    BEGIN { while ((getline < list) > 0) reason[$3] = $2 }
-    $1 == "skipped" {
-      test = $4
-      sub(/\(.*/, "", test)
-      if (!(test in reason) || index($5, reason[test]) != 1) { $1 = "failed"; $5 = "It was skipped: " $5 "\037" say }
+  awk -F '\t' -v OFS='\t' -v allowed="$1" '
+    $1 == "skipped" && (allowed == "" || $5 != allowed) {
+      $1 = "failed"
+      $5 = "It was skipped: " $5 "\037Install what it needs, or move it to a tier that has it."
     }
     { print }'
-}
-
-# Prints a failure for each listed test of a project that is not among the rows on standard input.
-#   missing_tests FILE-WITH-ROWS-OF-THE-LIST PROJECT
-missing_tests() {
-  awk -F '\t' -v OFS='\t' -v list="$1" -v project="$2" '
-    { sub(/\(.*/, "", $4); seen[$4] }
-    END {
-      while ((getline < list) > 0) {
-        if (index("Predastore." $3, project ".") == 1 && !($3 in seen))
-          print "failed", project, 0, $3, "There is no such test. Correct its line in .ci/skips.txt.", ""
-      }
-    }'
 }
 
 # Prints a table of the rows on standard input, with one line for each class of tests.

@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Builds and runs the tests. The last line is "N passed, N failed[, N skipped]", and the exit code is 0 only if none failed.
 #   scripts/test.sh [WORD...]           the quick tests, of the projects whose name contains a word: Shards Http
-#   scripts/test.sh --ci [WORD...]      all but the long tests, with analyzers and lint.sh; downloads clients, and needs root
-#   scripts/test.sh --long [WORD...]    the tests that .ci/skips.txt lists as long and whose name contains a word; prints a table
-# The quick tests need no download and no root. They leave out tests with the trait Tier=CI, and cluster tests without Tier=Quick.
-# With --ci, a skip that .ci/skips.txt does not list is a failure. Without words, five minutes of whole-store.sh follow.
+#   scripts/test.sh --ci [WORD...]      the gate: also the analyzers, lint.sh, the planted bugs and the scenarios
+#   scripts/test.sh --full [WORD...]    all but the long tests; needs root. Without words, whole-store.sh follows.
+#   scripts/test.sh --long [WORD...]    the long tests whose name contains a word; prints a table
+# The quick tests need no download, and the gate no root. Both have fixed seeds, and wait for anything until it counts as a hang.
+# The other two draw a seed and print it; TEST_SEED names one. Except in the quick tests, a skipped test is a failure.
 # Each project prints its failures when it ends, and all others end before the cluster tests begin.
-# TEST_JOBS (default 2): test projects at the same time, beside the simulation; with --ci and --long the cluster tests run alone.
-# With --ci and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
+# TEST_JOBS (default 2): test projects at the same time, beside the simulation.
+# With --full and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
 # They also build older releases, and fail without their commits. UPGRADE_FROM and UPGRADE_FROM_LEVEL_4 name programs instead.
 # TEST_PART=2/8 runs the second of eight parts of the long tests.
 # TEST_CONFIGURATION: default Release.
@@ -23,34 +24,50 @@ source "$ROOT/scripts/results.sh"
 source "$ROOT/scripts/old-state.sh"
 # shellcheck source=scripts/progress.sh
 source "$ROOT/scripts/progress.sh"
+# shellcheck source=scripts/tiers.sh
+source "$ROOT/scripts/tiers.sh"
 
 MODE=quick
+CHOSEN_TIERS=(Quick)
 JOBS=${TEST_JOBS:-2}
+PART=${TEST_PART:-1/1}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
 ANALYZERS=${TEST_ANALYZERS:-false}
+# Ends a test that blocks without any deadline.
 HANG_LIMIT=10m
 # The simulation and the native compiler share what the other tests leave. The simulation has less to do, so it ends first.
 COMPUTE_NICE=10
 PROGRESS_SECONDS=10
 case ${1:-} in
-  --ci) MODE=ci ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=120 && shift ;;
-  --long) MODE=long HANG_LIMIT=70m PROGRESS_SECONDS=120 && shift ;;
+  --ci) MODE=gate CHOSEN_TIERS=(Quick Gate) ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=60 && shift ;;
+  --full) MODE=full CHOSEN_TIERS=(Quick Gate Full) ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=120 && shift ;;
+  --long) MODE=long CHOSEN_TIERS=(Long) HANG_LIMIT=70m PROGRESS_SECONDS=120 && shift ;;
 esac
 if [[ " $*" == *" -"* ]]; then
-  sed -n '2,5s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
+  sed -n '2,6s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2
   exit 2
 fi
 WORDS=$(printf '%s\n' "$@")
 [[ $MODE == quick ]] || export CLIENT_RETRY=1
-[[ $MODE != ci ]] || export PREDA_CI=${PREDA_CI:-1} CHAOS_ROUNDS=${CHAOS_ROUNDS:-5}
+case $MODE in
+  quick | gate) export TEST_HANG_SECONDS=${TEST_HANG_SECONDS:-180} ;;
+  full) export PREDA_FULL=1 CHAOS_ROUNDS=${CHAOS_ROUNDS:-5} && use_fresh_seed ;;
+  long) export CHAOS_LONG=1 CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console} && use_fresh_seed ;;
+esac
+
+# What each phase of the gate may take on two idle cores, in seconds. An excess fails no run, because a busy machine is no fault
+# of the change. Never raise one: a new scenario that does not fit replaces an old one, which moves to the full tier.
+BUDGETS=
+[[ $MODE != gate ]] \
+  || BUDGETS='lint and downloads=330,build with analyzers=330,quick tests and planted bugs=270,scenarios=300,all=900'
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}
 # The runtime maps all code twice so that no page is both writable and executable. That costs a short process an eighth of its time.
 export DOTNET_EnableWriteXorExecute=${DOTNET_EnableWriteXorExecute:-0}
 RESULTS=$ROOT/artifacts/test-results/$(date +%Y%m%d-%H%M%S)-$$
-# Rows of .ci/skips.txt: all of them, or with --long the chosen ones.
-LISTED=$RESULTS/listed
+# The names of the chosen long tests.
+LONG_TESTS=$RESULTS/long-tests
 PHASES=$RESULTS/phases
 
 # Gives way from here on: tests of another run may be waiting for real clocks. $1 is the nice value (default 19).
@@ -97,92 +114,79 @@ write_solution_filter() {
 
 # Downloads and lint need no build, so they run beside it.
 prepare() {
-  if [[ "${alone[*]:-} ${together[*]:-}" =~ (Cluster|Host)\.Tests ]]; then
-    with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh"
-    [[ ${CHAOS_LONG:-} != 1 ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" garage
-  fi
-  if [[ $MODE == ci ]] && ! "$ROOT/scripts/lint.sh" 2>&1 | tee "$RESULTS/lint.log"; then
+  local history=()
+  case $MODE:${chosen[*]} in
+    gate:*Cluster.Tests*) get_clients minio minio-mc ;;
+    full:*Cluster.Tests* | full:*Host.Tests*) get_clients ;;
+    long:*) get_clients && get_clients garage vault ;;
+  esac
+  [[ $MODE != full ]] || history=(--history)
+  if [[ $MODE != long ]] && ! "$ROOT/scripts/lint.sh" ${history[@]+"${history[@]}"} 2>&1 | tee "$RESULTS/lint.log"; then
     failure_row lint scripts/lint.sh < "$RESULTS/lint.log" > "$RESULTS/lint.rows"
   fi
 }
 
-# Chooses the long tests. It ends at once, and not after an hour, if the machine lacks what no script can download.
-choose_long() {
-  local part=${TEST_PART:-1/1}
-  [[ $part =~ ^[1-9][0-9]*/[1-9][0-9]*$ && ${part%/*} -le ${part#*/} ]] || die "TEST_PART is '$part'; write it like 2/8"
-  listed_skips "$ROOT/.ci/skips.txt" | awk -F '\t' -v words="$*" -v part="${part%/*}" -v parts="${part#*/}" '
-    BEGIN { n = split(words, word, " ") }
-    $1 == "long" {
-      wanted = n == 0
-      for (i in word) if (index($3, word[i])) wanted = 1
-      if (wanted && chosen++ % parts == part - 1) print
-    }' > "$LISTED"
-  [[ -s $LISTED ]] || die "no long test in .ci/skips.txt has '$*' in its name"
-  if grep -q libmsquic "$LISTED" && ! has_msquic; then
-    die "the tests of QUIC need libmsquic. Install it from Microsoft's package feed, or name its folder in LD_LIBRARY_PATH."
-  fi
-  if grep -q 'needs Vault' "$LISTED"; then
-    [[ -n ${VAULT_PROGRAM:-} ]] || with_lock "$CLIENTS/download.lock" "$ROOT/scripts/clients.sh" vault
-    VAULT_PROGRAM=$(command -v "${VAULT_PROGRAM:-vault}") \
-      || die "a test needs Vault. Put it on the PATH, or name it in VAULT_PROGRAM."
-    export VAULT_PROGRAM
-  fi
-  if grep -qE 'RabbitMQ|EventTargetSpecs' "$LISTED" && ! PATH=$PATH:/usr/lib/rabbitmq/bin command -v rabbitmq-server > /dev/null; then
-    die "the tests of AMQP need RabbitMQ. Install the package rabbitmq-server, or put it on the PATH."
-  fi
-  export CHAOS_LONG=1 CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console}
+# Ends at once, and not after an hour, if the machine lacks what no script can download. Chosen tests may not need it.
+check_long() {
+  [[ $PART =~ ^[1-9][0-9]*/[1-9][0-9]*$ && ${PART%/*} -le ${PART#*/} ]] || die "TEST_PART is '$PART'; write it like 2/8"
+  [[ -z $WORDS ]] || return 0
+  has_msquic || die "the tests of QUIC need libmsquic. Install it from Microsoft's package feed, or set LD_LIBRARY_PATH."
+  PATH=$PATH:/usr/lib/rabbitmq/bin command -v rabbitmq-server > /dev/null \
+    || die "the tests of AMQP need RabbitMQ. Install the package rabbitmq-server, or put it on the PATH."
 }
 
-has_msquic() {
-  local folder folders
-  IFS=: read -ra folders <<< "${LD_LIBRARY_PATH:-}"
-  for folder in ${folders[@]+"${folders[@]}"}; do
-    compgen -G "$folder/libmsquic.so*" > /dev/null && return
-  done
-  [[ $(PATH=$PATH:/sbin ldconfig -p 2> /dev/null) == *libmsquic.so* ]]
+choose_long() {
+  long_tests "$CONFIGURATION" "${chosen[@]}" > "$LONG_TESTS.all" || die "dotnet could not list the tests"
+  grep -F -e "$WORDS" "$LONG_TESTS.all" | awk -v part="${PART%/*}" -v parts="${PART#*/}" 'NR % parts == part % parts' \
+    > "$LONG_TESTS" || true
+  [[ -s $LONG_TESTS ]] || die "no long test has '$*' in its name"
+  if VAULT_PROGRAM=$(command -v "${VAULT_PROGRAM:-vault}"); then export VAULT_PROGRAM; else unset VAULT_PROGRAM; fi
 }
 
 run_project() {
-  local project=$1 name filter=() settings=()
+  local project=$1 name phase filter settings=()
   name=$(basename "$project")
+  phase="$(short_names "$name") tests"
+  filter=$(tier_filter "$name" "${CHOSEN_TIERS[@]}")
+  if [[ $MODE == long ]]; then
+    filter=$(sed -n "s/^$name\./FullyQualifiedName=&/p" "$LONG_TESTS" | paste -sd '|' -)
+    [[ -n $filter ]] || return 0
+  fi
   local log=$RESULTS/$name.log output=$RESULTS/$name.running rows=$RESULTS/$name.rows started=$SECONDS
   # It counts no time but its own, on all cores; the tests beside it have deadlines.
   if [[ $name == *Simulation.Tests ]]; then
-    if [[ $MODE == quick ]]; then yield_cores; else yield_cores "$COMPUTE_NICE"; fi
+    if [[ $MODE == full ]]; then yield_cores "$COMPUTE_NICE"; else yield_cores; fi
     # On a busy machine it may get no core until the other projects have ended.
     local HANG_LIMIT=30m
   fi
-  # Most nodes of the last release end before a second compilation pays.
+  # Most nodes that are not compiled ahead of time end before a second compilation pays.
   [[ $name != *Cluster.Tests || $MODE == long ]] || local -x DOTNET_TC_CallCountThreshold=4000
-  # Its slow classes wait for timeouts three quarters of their time, and xunit runs only one class per core.
-  [[ $MODE:$name != ci:*Actors.Tests ]] || (($(nproc) > 2)) || settings=(-- xUnit.MaxParallelThreads=3)
   case $MODE:$name in
-    long:*) filter=(--filter "$(cut -f 3 "$LISTED" | sed 's/^/FullyQualifiedName=Predastore./' | paste -sd '|' -)") ;;
-    quick:*Cluster.Tests) filter=(--filter Tier=Quick) ;;
-    quick:*) filter=(--filter 'Tier!=CI') ;;
+    # Its slow classes wait for timeouts three quarters of their time, and xunit runs only one class per core.
+    full:*Actors.Tests) (($(nproc) > 2)) || settings=(-- xUnit.MaxParallelThreads=3) ;;
+    # With more clusters than cores, the product's own timeouts would decide.
+    gate:*Cluster.Tests) phase=scenarios settings=(-- xUnit.MaxParallelThreads=2) ;;
   esac
   echo "The script ended while the tests ran; see $output" | failure_row "$name" "$name did not end" > "$rows"
   # --no-build: a build during the other script's run would replace assemblies it has loaded.
-  timed "$(short_names "$name") tests" \
+  timed "$phase" \
     dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
-    --logger 'console;verbosity=normal' ${filter[@]+"${filter[@]}"} --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
+    --logger 'console;verbosity=normal' --filter "$filter" --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
     ${settings[@]+"${settings[@]}"} > "$output" 2>&1 < /dev/null 9>&- || true
   grep -av '^ *Passed ' "$output" > "$log" || true
   rm "$output"
   project_rows "$name" "$RESULTS/$name/$name.trx" "$log" | judge > "$rows.new"
-  # A run that broke off lacks tests anyway.
-  [[ $MODE == quick ]] || grep -q '^failed' "$rows.new" || missing_tests "$LISTED" "$name" < "$rows.new" > "$RESULTS/$name.missing.rows"
   mv "$rows.new" "$rows"
-  echo "$(cat "$RESULTS/$name".*rows | count_rows) ($((SECONDS - started)) s) $name"
+  echo "$(count_rows < "$rows") ($((SECONDS - started)) s) $name"
   grep -sho 'Seeds of [^<&]*' "$RESULTS/$name/$name.trx" | sort -u || true
-  cat "$RESULTS/$name".*rows | print_failures
+  print_failures < "$rows"
 }
 
 judge() {
   case $MODE in
-    ci) judge_skips "$LISTED" "Install what it needs, or list it with this reason in .ci/skips.txt." ;;
-    long) judge_skips /dev/null "The long run may skip nothing. Install what the test needs." ;;
-    *) cat ;;
+    quick) cat ;;
+    long) judge_skips '' ;;
+    *) judge_skips "$(allowed_skip)" ;;
   esac
 }
 
@@ -202,19 +206,21 @@ build_release() {
 
 # These have sources of their own, so they can use the time in which the build of the tests leaves a core idle.
 build_releases() {
-  if [[ $MODE == ci ]]; then
-    build_release UPGRADE_FROM "$LAST_RELEASE" quick
-  elif grep -q 'an older program' "$LISTED"; then
-    build_release UPGRADE_FROM "$LAST_RELEASE"
-    build_release UPGRADE_FROM_LEVEL_4 "$LEVEL_4_RELEASE"
-  fi
+  case $MODE in
+    full) build_release UPGRADE_FROM "$LAST_RELEASE" quick ;;
+    long)
+      build_release UPGRADE_FROM "$LAST_RELEASE"
+      build_release UPGRADE_FROM_LEVEL_4 "$LEVEL_4_RELEASE"
+      ;;
+  esac
 }
 
 # Builds the programs of these sources that the cluster tests run.
 build_programs() {
+  [[ $MODE != gate ]] || return 0
   # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
   [[ $CONFIGURATION != Release || -n ${S3D_PROGRAM:-} ]] || build_program native "$ROOT/scripts/native.sh"
-  if [[ $MODE == long ]] && grep -q 'a build with planted bugs' "$LISTED"; then
+  if [[ $MODE == long ]]; then
     build_program planted \
       with_lock "$ROOT/artifacts/build.lock" compile build "$ROOT/Predastore.Host" -c Release -v quiet -p:PlantedBugs=true
   fi
@@ -248,8 +254,11 @@ finish() {
   else
     cat "$RESULTS"/*.rows | print_slowest
   fi
-  [[ $MODE != quick ]] || echo "These were the quick tests. scripts/test.sh --ci also runs the slow ones."
-  print_phases < "$PHASES"
+  case $MODE in
+    quick) echo "These were the quick tests. .ci/run adds the rest of the gate, and .ci/run --full the slow tests." ;;
+    full | long) echo "TEST_SEED=$TEST_SEED runs these seeds again. Add a seed that has failed to tests/failed-seeds.txt." ;;
+  esac
+  print_phases "$BUDGETS" < "$PHASES"
   cat "$RESULTS"/*.rows | print_failures
   counts=$(cat "$RESULTS"/*.rows | count_rows)
   echo "${counts%, 0 skipped}"
@@ -264,17 +273,12 @@ if [[ -n ${TEST_PACKAGES_SECONDS:-} ]]; then
   SECONDS=$TEST_PACKAGES_SECONDS
   phase_row packages 0 >> "$PHASES"
 fi
-if [[ $MODE == long ]]; then
-  choose_long "$@"
-  WORDS=$(cut -f 3 "$LISTED" | cut -d . -f 1,2)
-else
-  listed_skips "$ROOT/.ci/skips.txt" > "$LISTED"
-fi
+[[ $MODE != long ]] || check_long
 
 alone=() together=() beside=()
 for project in "$ROOT"/tests/*.Tests; do
   name=$(basename "$project")
-  grep -qF -e "$WORDS" <<< "$name" || continue
+  [[ $MODE == long ]] || grep -qF -e "$WORDS" <<< "$name" || continue
   case $MODE:$name in
     # The quick tier has one cluster test, which needs no machine of its own.
     quick:*Cluster.Tests) together+=("$project") ;;
@@ -287,7 +291,7 @@ done
 chosen=(${together[@]+"${together[@]}"} ${beside[@]+"${beside[@]}"} ${alone[@]+"${alone[@]}"})
 ((${#chosen[@]} > 0)) || die "no test project has '$*' in its name; there are: $(short_names "$ROOT"/tests/*.Tests)"
 # No test uses the benchmarks, but they must keep compiling.
-[[ $MODE != ci || $# != 0 ]] || chosen+=("$ROOT/tests/Predastore.Benchmarks")
+[[ $MODE == quick || $MODE == long || $# != 0 ]] || chosen+=("$ROOT/tests/Predastore.Benchmarks")
 
 start_progress "$RESULTS" "$PROGRESS_SECONDS"
 trap stop_progress EXIT
@@ -299,12 +303,13 @@ fi
 if ! (with_lock "$ROOT/artifacts/build.lock" build_projects "${chosen[@]}"); then
   stop_progress
   wait
-  print_phases < "$PHASES"
+  print_phases "$BUDGETS" < "$PHASES"
   echo "the build failed"
   echo "0 passed, 1 failed"
   exit 1
 fi
 [[ -z ${preparing:-} ]] || wait "$preparing" || true
+[[ $MODE != long ]] || choose_long "$@"
 
 run_together() {
   local project
@@ -327,14 +332,12 @@ run_without_programs() {
   wait
 }
 
-# Every commit has its own seeds, so that the runs add up.
 run_whole_store() {
-  local log=$RESULTS/whole-store.log rows=$RESULTS/whole-store.rows tree code=0
+  local log=$RESULTS/whole-store.log rows=$RESULTS/whole-store.rows code=0
   [[ ! -e $RESULTS/native.rows ]] || return 0
-  tree=$(git -C "$ROOT" rev-parse 'HEAD^{tree}')
   WHOLE_STORE_TESTS=$ROOT/tests/Predastore.Cluster.Tests/bin/$CONFIGURATION/net11.0/Predastore.Cluster.Tests.dll \
     WHOLE_STORE_RESULTS=$RESULTS/whole-store timed "whole-store test" \
-    timeout 30m "$ROOT/scripts/whole-store.sh" --minutes 5 --shrink-minutes 3 --seed $((16#${tree:0:7})) \
+    timeout 45m "$ROOT/scripts/whole-store.sh" --failed --minutes 5 --shrink-minutes 3 --seed "$TEST_SEED" \
     > "$log" 2>&1 9>&- || code=$?
   cat "$log"
   whole_store_rows "$code" "$log" > "$rows"
@@ -343,7 +346,7 @@ run_whole_store() {
 run_all() {
   local project started=$SECONDS
   ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
-  (run_without_programs)
+  if [[ $MODE == gate ]]; then timed "quick tests and planted bugs" run_without_programs; else (run_without_programs); fi
   if ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
     echo "--- after $SECONDS s, all but the cluster tests: $(cat "$RESULTS"/*.rows | count_rows)"
   fi
@@ -354,7 +357,7 @@ run_all() {
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done
-  [[ $MODE != ci || -n $WORDS ]] || run_whole_store
+  [[ $MODE != full || -n $WORDS ]] || run_whole_store
   stop_progress
   echo "tested in $((SECONDS - started)) s"
 }

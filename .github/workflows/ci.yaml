@@ -1,4 +1,4 @@
-# Runs .ci/run for every pull request and for main. The release workflow calls it too.
+# Runs the gate for every pull request and for main. Other workflows call it for the other tiers.
 name: CI
 on:
   pull_request:
@@ -10,14 +10,22 @@ on:
         description: Also audit the packages.
         type: boolean
         default: false
-      long:
-        description: Run this part of the long tests instead, such as 2/8.
+      tier:
+        description: gate, full or long.
         type: string
-        default: ""
+        default: gate
+      part:
+        description: The part of the long tests, such as 2/8.
+        type: string
+        default: 1/1
+      quic:
+        description: Install libmsquic, without which the tests of QUIC are skipped.
+        type: boolean
+        default: false
 permissions:
   contents: read
 concurrency:
-  group: ci-${{ github.ref }}-${{ inputs.long }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}-${{ inputs.tier }}-${{ inputs.part }}-${{ inputs.quic }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 defaults:
   run:
@@ -28,9 +36,9 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       image: debian:12
-      # The tests mount small file systems, create network namespaces and trace processes.
-      options: --privileged --init
-    timeout-minutes: ${{ inputs.long && 300 || 90 }}
+      # Outside the gate, tests mount small file systems, create network namespaces and trace processes.
+      options: --init ${{ (inputs.tier || 'gate') != 'gate' && '--privileged' || '' }}
+    timeout-minutes: ${{ inputs.tier == 'long' && 300 || inputs.tier == 'full' && 150 || 45 }}
     steps:
       - name: Install the tools of the system
         run: |
@@ -38,8 +46,10 @@ jobs:
           apt-get install -y --no-install-recommends bzip2 ca-certificates curl git iproute2 libicu72 openssl procps python3-pip zstd
           git config --global --add safe.directory '*'
       - uses: actions/checkout@v4
-        # The upgrade tests build older commits.
-        with: {fetch-depth: 0, persist-credentials: false}
+        with:
+          # The upgrade tests build older commits.
+          fetch-depth: ${{ (inputs.tier || 'gate') == 'gate' && 1 || 0 }}
+          persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with: {dotnet-version: 11.0.x}
       - uses: actions/setup-node@v4
@@ -50,22 +60,24 @@ jobs:
         uses: actions/cache@v4
         with:
           path: ~/.cache/predastore
-          key: clients-${{ hashFiles('scripts/clients.sh', 'scripts/old-state.sh', 'scripts/lint/package-lock.json') }}
+          key: clients-${{ inputs.tier }}-${{ hashFiles('scripts/clients.sh', 'scripts/old-state.sh', 'scripts/lint/package-lock.json') }}
       - name: Audit the NuGet packages
         if: inputs.release
         run: dotnet restore Predastore.Host --force -p:NuGetAudit=true -p:NuGetAuditMode=all
-      - run: .ci/run
-        if: ${{ !inputs.long }}
-      - name: Run the long tests
-        if: inputs.long
+      - name: Install libmsquic
+        if: inputs.quic
         env:
           MSQUIC_FEED: ${{ vars.MSQUIC_FEED }}
-          TEST_PART: ${{ inputs.long }}
-        run: |
-          scripts/msquic.sh "$RUNNER_TEMP/msquic"
-          .ci/run --long
+        run: scripts/msquic.sh "$RUNNER_TEMP/msquic"
+      - run: .ci/run
+        if: (inputs.tier || 'gate') == 'gate'
+      - run: .ci/run "--$TIER"
+        if: (inputs.tier || 'gate') != 'gate'
+        env:
+          TIER: ${{ inputs.tier }}
+          TEST_PART: ${{ inputs.part }}
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-results-${{ hashFiles('artifacts/test-results/*/listed') }}
+          name: test-results-${{ hashFiles('artifacts/test-results/*/phases') }}
           path: artifacts/test-results

@@ -42,6 +42,10 @@ jobs:
     uses: ./.github/workflows/ci.yaml
     with: {release: true}
 
+  full:
+    needs: version
+    uses: ./.github/workflows/full.yaml
+
   long:
     needs: version
     strategy:
@@ -50,7 +54,9 @@ jobs:
         part: [1, 2, 3, 4, 5, 6, 7, 8]
     uses: ./.github/workflows/ci.yaml
     with:
-      long: ${{ matrix.part }}/8
+      tier: long
+      part: ${{ matrix.part }}/8
+      quic: true
 
   kubernetes:
     needs: version
@@ -116,7 +122,7 @@ jobs:
           done
 
   publish:
-    needs: [test, long, kubernetes, install]
+    needs: [test, full, long, kubernetes, install]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:

@@ -1,6 +1,7 @@
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
@@ -14,8 +15,7 @@ public sealed class ClusterLifeSpecs(ITestOutputHelper output) : ClusterSpecs(ou
     [Fact]
     public Task Cluster_should_serve_over_a_kill_take_the_node_back_and_stop_in_order() => Cluster.RunAsync(async () =>
     {
-        byte[] content = new byte[3 << 20];
-        Random.Shared.NextBytes(content);
+        byte[] content = Noise.Next(3 << 20);
         AmazonS3Client s3 = Cluster.Client(1);
         await s3.PutBucketAsync("life");
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = "life", Key = "a/b", InputStream = new MemoryStream(content) });

@@ -1,10 +1,10 @@
 using System.Net;
-using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests;
 
@@ -149,7 +149,7 @@ public sealed class DamageSpecs(DamageSpecs.Fixture fixture) : IClassFixture<Dam
 
     private async Task<byte[]> PutAsync(string key, int size)
     {
-        byte[] content = RandomNumberGenerator.GetBytes(size);
+        byte[] content = Noise.Next(size);
         await Cluster.Client(1).PutObjectAsync(new PutObjectRequest { BucketName = _bucket, Key = key, InputStream = new MemoryStream(content) });
 
         // A write that found a node not joined yet is narrow at first, with shards of another size.

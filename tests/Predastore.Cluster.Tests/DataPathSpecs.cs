@@ -1,7 +1,7 @@
 using System.Net.NetworkInformation;
-using System.Security.Cryptography;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests;
@@ -36,7 +36,7 @@ public sealed class DataPathSpecs(ITestOutputHelper output)
 
     private async Task<byte[]> PutAsync(int size)
     {
-        byte[] content = RandomNumberGenerator.GetBytes(size);
+        byte[] content = Noise.Next(size);
         await Cluster.Client(1).PutObjectAsync(
             new PutObjectRequest { BucketName = Bucket, Key = $"{size}", InputStream = new MemoryStream(content) });
         return content;

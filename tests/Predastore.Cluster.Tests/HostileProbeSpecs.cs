@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Amazon.S3;
@@ -12,6 +11,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Http.Outbound;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests;
 
@@ -45,7 +45,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
 
         foreach ((IPEndPoint port, SslApplicationProtocol protocol) in Ports)
         {
-            await RepeatAsync(() => SendAsync(port, RandomNumberGenerator.GetBytes(Random.Shared.Next(1, 4000))));
+            await RepeatAsync(() => SendAsync(port, Noise.Next(1 + Noise.Below(3999))));
             await RepeatAsync(() => SendAsync(port, Encoding.ASCII.GetBytes("GET / HTTP/1.1\r\nHost: x\r\n\r\n")));
             await RepeatAsync(() => SendAsync(port, []));
             foreach (X509Certificate2? shown in new[] { null, foreign, unknown, expired })
@@ -67,7 +67,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
         Assert.False(await IsLetInAsync(Ports[1].At, member, Ping(), new SslApplicationProtocol("h2")));
         foreach ((IPEndPoint port, SslApplicationProtocol protocol) in Ports)
         {
-            await RepeatAsync(() => IsLetInAsync(port, member, RandomNumberGenerator.GetBytes(3000), protocol));
+            await RepeatAsync(() => IsLetInAsync(port, member, Noise.Next(3000), protocol));
             // A length of four gigabytes in front of nothing.
             await RepeatAsync(() => IsLetInAsync(port, member, [0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0], protocol));
             await RepeatAsync(() => IsLetInAsync(port, member, LyingFrames(), protocol));
@@ -86,8 +86,8 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
     // Every frame type with a payload that means something else.
     private static byte[] LyingFrames()
     {
-        var type = (FrameType)Random.Shared.Next(0, 0x40);
-        byte[] payload = RandomNumberGenerator.GetBytes(Random.Shared.Next(0, 200));
+        var type = (FrameType)Noise.Below(0x40);
+        byte[] payload = Noise.Next(Noise.Below(200));
         return Frame(type, payload);
     }
 
@@ -104,7 +104,7 @@ public sealed class HostileProbeSpecs(SharedCluster shared)
     private async Task StillServesAsync(string bucket)
     {
         AmazonS3Client s3 = Cluster.Client(Target);
-        byte[] content = RandomNumberGenerator.GetBytes(1 << 20);
+        byte[] content = Noise.Next(1 << 20);
         await s3.PutBucketAsync(bucket);
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = "a", InputStream = new MemoryStream(content) });
         foreach (int node in Cluster.Nodes)

@@ -1,9 +1,9 @@
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Setup;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests;
 
@@ -20,7 +20,7 @@ public sealed partial class OneProcessSpecs : IDisposable
     public async Task Guide_should_be_all_that_is_needed_and_data_should_outlive_the_process()
     {
         await MakeFileAsync();
-        byte[] content = RandomNumberGenerator.GetBytes(5 << 20);
+        byte[] content = Noise.Next(5 << 20);
         using (AmazonS3Client s3 = await StartAsync())
         {
             await s3.PutBucketAsync("demo");

@@ -55,10 +55,13 @@ public sealed partial class DocumentLinkSpecs
     }
 
     [Fact]
-    public void Long_tests_named_in_markdown_should_be_listed()
+    public void Long_tests_named_in_markdown_should_exist()
     {
-        string listed = string.Concat(LongTests().Matches(File.ReadAllText(Path.Combine(Checkout.Root, ".ci", "skips.txt")))
-            .Select(match => match.Groups[1].Value));
+        string listed = string.Concat(
+            from file in Files(Path.Combine(Checkout.Root, "tests"))
+            where file.EndsWith("Specs.cs", StringComparison.Ordinal)
+            from match in LongTests().Matches(File.ReadAllText(file))
+            select $"{file[..^"cs".Length].Replace('/', '.')}{match.Groups[1].Value}\n");
         string[] words =
         [
             .. from file in MarkdownFiles()
@@ -139,9 +142,9 @@ public sealed partial class DocumentLinkSpecs
     [GeneratedRegex(@"\bdocs/([\w/-]+\.md(?:#[\w-]+)?)")]
     private static partial Regex PagePath();
 
-    [GeneratedRegex("^long: .*\n((?: .*\n)+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"""Tier"", ""Long""\)\]\s+public [\w ]+ (\w+)\(")]
     private static partial Regex LongTests();
 
-    [GeneratedRegex(@"test\.sh --long(?: ([\w.]+))+")]
+    [GeneratedRegex(@"(?:test\.sh|\.ci/run) --long(?: ([\w.]+))+")]
     private static partial Regex LongTestWords();
 }

@@ -9,7 +9,7 @@ using static Predastore.Host.Tests.Deploy.Helm;
 namespace Predastore.Host.Tests;
 
 /// <summary>What the real <c>helm</c> makes of the chart must be what <c>s3d</c> takes.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class HelmChartSpecs
 {
     private const string Users = "users[0].name=ann,users[0].accessKey=ann,users[0].secretKey=ann-secret,users[0].mayWrite={a/b}";

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests;
 
@@ -31,6 +32,6 @@ public sealed class ShellTextSpecs
             values.Chunk(4).Select(line => $"printf '%s\\0' {string.Join(' ', line.Select(ShellText.Word))}\n")));
         shell.StandardInput.Close();
 
-        Assert.Equal(values, (await printed.WaitAsync(TimeSpan.FromMinutes(1))).Split('\0')[..^1]);
+        Assert.Equal(values, (await printed.WaitAsync(WaitLimit.Seconds(60))).Split('\0')[..^1]);
     }
 }

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Simulation.Tests;
@@ -9,7 +10,7 @@ public sealed partial class KnownLimitSpecs
     [Fact]
     public void Manual_should_state_exactly_the_limits_that_the_checkers_allow()
     {
-        string manual = File.ReadAllText(Path.Combine(FreshSeeds.Root, "docs", "reference", "limitations.md"));
+        string manual = File.ReadAllText(Path.Combine(Checkout.Root, "docs", "reference", "limitations.md"));
         string section = manual.Split("\n## Exceptions in the simulations\n")[1].Split("\n## ")[0];
         IEnumerable<string> declared = typeof(KnownLimit).Assembly.GetTypes()
             .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))

@@ -16,7 +16,7 @@ namespace Predastore.Simulation.Tests;
 /// a bug, so the test searches for one. With <c>PREDA_HUNT=1</c> it counts the seeds of PREDA_SEEDS that find each bug.
 /// </summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Gate")]
 public sealed class PlantedBugSpecs(ITestOutputHelper output)
 {
     // Far more seeds than the rarest bug needs on average, so that no search ends by bad luck.

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Predastore.Simulation.Tests.Raft;
+using Predastore.Testing;
 
 namespace Predastore.Simulation.Tests;
 
@@ -13,16 +14,16 @@ internal sealed record SeedRange(ulong First, ulong Last, int Least, string Orig
     public string UsedLimits => "Seeds by allowed exception: " + string.Join(", ", _usedLimits.Order(StringComparer.Ordinal)
         .CountBy(name => name).Select(count => $"{count.Key} {count.Value}").DefaultIfEmpty("none"));
 
-    /// <summary>The seeds that the variables name, or else a fixed number of this commit's fresh seeds.</summary>
-    public static SeedRange Choose(int inTests, int inCi)
+    /// <summary>The seeds that the variables name, or else a fixed number from the seed of the run.</summary>
+    public static SeedRange Choose(int inTests, int inFullTier)
     {
         if (SeedRunner.Number("PREDA_SEED") is { } one)
             return new SeedRange(one, one, 1, "from PREDA_SEED");
         if (Environment.GetEnvironmentVariable("PREDA_SEEDS") is { Length: > 0 } range)
             return Parse(range);
-        int count = Environment.GetEnvironmentVariable("PREDA_CI") == "1" ? inCi : inTests;
-        FreshSeeds fresh = FreshSeeds.Current;
-        return new SeedRange(fresh.First, fresh.First + (ulong)count - 1, count, fresh.Origin);
+        int count = Environment.GetEnvironmentVariable("PREDA_FULL") == "1" ? inFullTier : inTests;
+        ulong first = (ulong)Seeds.First;
+        return new SeedRange(first, first + (ulong)count - 1, count, "from TEST_SEED");
     }
 
     public static SeedRange Parse(string text)

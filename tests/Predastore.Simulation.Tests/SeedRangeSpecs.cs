@@ -1,5 +1,4 @@
 using Predastore.Simulation.Tests.Raft;
-using Predastore.Testing.Disk;
 using Xunit;
 
 namespace Predastore.Simulation.Tests;
@@ -7,29 +6,6 @@ namespace Predastore.Simulation.Tests;
 public sealed class SeedRangeSpecs
 {
     private static readonly SeedRange Three = new(7, 9, 3, "");
-
-    [SkippableFact]
-    public void First_seed_should_follow_the_files_of_a_commit_and_nothing_else()
-    {
-        using var folder = new TemporaryFolder();
-        Assert.Equal(1UL, FreshSeeds.Of(folder.Path).First);
-        Skip.If(FreshSeeds.Git(folder.Path, "init", "--quiet") is null, "git is not installed");
-
-        ulong first = Commit("one");
-        Assert.NotEqual(first, Commit("two"));
-        Assert.Equal(first, Commit("one"));
-        Assert.Equal(1UL, FreshSeeds.Of(Directory.CreateDirectory(Path.Combine(folder.Path, "unpacked")).FullName).First);
-
-        ulong Commit(string text)
-        {
-            File.WriteAllText(Path.Combine(folder.Path, "file"), text);
-            Assert.NotNull(FreshSeeds.Git(folder.Path, "add", "--force", "file"));
-            Assert.NotNull(FreshSeeds.Git(
-                folder.Path, "-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "core.hooksPath=none",
-                "commit", "--quiet", "--no-gpg-sign", "--message", text));
-            return FreshSeeds.Of(folder.Path).First;
-        }
-    }
 
     [Fact]
     public void Range_should_run_each_seed_once() => Assert.Equal((3, 24UL), Three.Run(seed => seed, _ => "", DateTime.MaxValue));

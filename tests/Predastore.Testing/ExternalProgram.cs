@@ -21,7 +21,7 @@ public static class ExternalProgram
     /// <summary>The default limit is two minutes. A caller may block on the task, because it needs no context.</summary>
     public static async Task<ProgramResult> RunAsync(ProcessStartInfo start, TimeSpan? limit = null)
     {
-        (start.RedirectStandardOutput, start.RedirectStandardError, limit) = (true, true, limit ?? TimeSpan.FromMinutes(2));
+        (start.RedirectStandardOutput, start.RedirectStandardError, limit) = (true, true, limit ?? WaitLimit.Seconds(120));
         using var process = new Process { StartInfo = start };
         try
         {

@@ -26,13 +26,14 @@ public static class Poll
 
     /// <summary>Returns when the condition holds.</summary>
     /// <param name="condition">It is checked at once, and then after each interval.</param>
-    /// <param name="timeout">How long it may stay false.</param>
+    /// <param name="timeout">How long it may stay false, as a <see cref="WaitLimit"/>.</param>
     /// <param name="describe">Describes the state at the time of the failure.</param>
     /// <param name="interval">Longer than the default for a condition that is costly to check.</param>
     /// <exception cref="TimeoutException">The condition is still false after the timeout.</exception>
     public static async Task UntilAsync(
         Func<Task<bool>> condition, TimeSpan timeout, Func<string> describe, TimeSpan? interval = null)
     {
+        timeout = WaitLimit.Of(timeout);
         long started = Stopwatch.GetTimestamp();
         while (!await condition())
         {

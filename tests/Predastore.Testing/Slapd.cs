@@ -11,6 +11,8 @@ public sealed class Slapd : IDisposable
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    // Its ports are below those of outgoing connections, which could take one while slapd is stopped.
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private Process? _process;
 
     private Slapd()
@@ -19,9 +21,9 @@ public sealed class Slapd : IDisposable
 
     public string Home { get; } = Directory.CreateTempSubdirectory("slapd").FullName;
 
-    public int Port { get; } = FreePort();
+    public int Port => _network.DataPort(1);
 
-    public int TlsPort { get; } = FreePort();
+    public int TlsPort => _network.DataPort(2);
 
     public string Url => $"ldap://127.0.0.1:{Port}";
 
@@ -73,18 +75,8 @@ public sealed class Slapd : IDisposable
     public void Dispose()
     {
         Stop();
+        _network.Dispose();
         Directory.Delete(Home, recursive: true);
-    }
-
-    // Below the range of outgoing connections, which could take the port while slapd is stopped.
-    private static int FreePort()
-    {
-        while (true)
-        {
-            int port = Random.Shared.Next(20_000, 32_000);
-            if (!IsListening(port))
-                return port;
-        }
     }
 
     private static bool IsListening(int port)

@@ -1,9 +1,9 @@
 namespace Predastore.Testing;
 
 /// <summary>
-/// Bounds on speed, which depends on the machine. A time to recover or respond fails a test at five times its goal. A ratio of
-/// rates or latencies fails no test. <c>scripts/bench.sh goals</c> runs the methods with <c>[Trait("Speed", "Goal")]</c>, and
-/// checks both kinds exactly.
+/// Bounds on speed, which depends on the machine. Five times the goal for a time to recover or respond is a
+/// <see cref="WaitLimit"/>. A ratio of rates or latencies fails no test. <c>scripts/bench.sh goals</c> runs the methods with
+/// <c>[Trait("Speed", "Goal")]</c>, and checks both kinds exactly.
 /// </summary>
 public static class SpeedGoal
 {
@@ -13,7 +13,7 @@ public static class SpeedGoal
     public static bool IsChecked => Environment.GetEnvironmentVariable("PREDASTORE_SPEED_GOALS") == "1";
 
     /// <summary>The longest time that this run allows for a goal.</summary>
-    public static TimeSpan Limit(double goalSeconds) => TimeSpan.FromSeconds(IsChecked ? goalSeconds : TestFactor * goalSeconds);
+    public static TimeSpan Limit(double goalSeconds) => WaitLimit.Seconds(IsChecked ? goalSeconds : TestFactor * goalSeconds);
 
     /// <summary>Fails if a time is above the <see cref="Limit"/> of its goal.</summary>
     public static void Within(double goalSeconds, double tookSeconds, string what)

@@ -7,6 +7,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Actors.Tests.Sites;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Backups;
 
@@ -91,7 +92,7 @@ public sealed class VersionRepairSpecs : IDisposable
         var body = new RestoreBody { Data = saved.Row };
         byte[] request = [.. RestoreStream.Frame(head), .. RestoreStream.Frame(body), .. saved.Piece];
         return new RestoreSessions(_store, _masters, _time).BeginAsync(Guid.NewGuid(), request, default)
-            .WaitAsync(TimeSpan.FromSeconds(30));
+            .WaitAsync(WaitLimit.Seconds(30));
     }
 
     private sealed class DamagedStore(Bench bench, TimeProvider time) : InlineStore(bench, time)

@@ -1,5 +1,6 @@
 using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Client;
 
@@ -67,6 +68,6 @@ public sealed class ProposerDoubtSpecs
     {
         using var proposer = new Proposer(_metadata, new SessionHolder { Current = _session }, TimeProvider.System);
         Task<CommandResult> run = proposer.RunAsync(new Command { DeleteBucket = new DeleteBucket { Name = "b" } }, cancel);
-        return await run.WaitAsync(TimeSpan.FromSeconds(20), CancellationToken.None);
+        return await run.WaitAsync(WaitLimit.Seconds(20), CancellationToken.None);
     }
 }

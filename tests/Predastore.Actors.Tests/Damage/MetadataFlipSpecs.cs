@@ -14,7 +14,7 @@ namespace Predastore.Actors.Tests.Damage;
 /// <summary>Flipped bits of the Raft journal, the metadata state, identity files and wrapped keys, on real files.</summary>
 public sealed class MetadataFlipSpecs(ITestOutputHelper output) : FolderSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(30);
 
     [Fact]
     public async Task Flips_of_the_journal_should_be_seen_or_cost_nothing_that_was_synced()

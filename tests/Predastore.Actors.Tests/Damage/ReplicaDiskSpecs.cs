@@ -4,7 +4,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Damage;
 
 /// <summary>The disk of a replica returns errors, and recovers. The hardware sweep does this with real file systems.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicaDiskSpecs
 {
     [Fact]

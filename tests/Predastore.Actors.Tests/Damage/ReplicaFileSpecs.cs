@@ -14,7 +14,7 @@ using static Predastore.Actors.Tests.Damage.StoredReplica;
 namespace Predastore.Actors.Tests.Damage;
 
 /// <summary>Damage to each file of a sole replica, with and without mirror members.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicaFileSpecs(ITestOutputHelper output)
 {
     [Theory]

@@ -7,6 +7,7 @@ using Predastore.Actors.Tests.Hosting;
 using Predastore.Actors.Tests.Nodes;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -15,7 +16,7 @@ namespace Predastore.Actors.Tests.Damage;
 /// <summary>Nodes in this process whose journals are cut early. Node 1 has two disks, and the others are witnesses.</summary>
 internal sealed class ReplicaNodes(int count, bool mirrors = false) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(90);
 
     private readonly TemporaryFolder _folder = new();
     private readonly LoopbackCluster _cluster = new(count);

@@ -8,7 +8,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Damage;
 
 /// <summary>A node repairs its replica where that loses nothing. Otherwise it keeps all files, and names the restore.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicaRepairSpecs
 {
     [Fact]

@@ -79,7 +79,7 @@ public sealed class GoldenLogSpecs
 
     /// <summary>Levels 1 to 4 were released with a log for each command, but not for each field.</summary>
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Logs_should_have_every_field_value_and_document_from_level_5_on()
     {
         (string, string)[] missing = [.. CommandLevelListSpecs.Listed.Where(one => one.Value >= 5).Select(one => one.Key)

@@ -20,6 +20,7 @@ public sealed class GoldenLogWriter
     private static readonly string? Out = Environment.GetEnvironmentVariable("GOLDEN_LOGS");
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public void Random_commands_and_every_command()
     {
         Skip.If(Out is null, "scripts/golden.sh runs it for a release");
@@ -37,6 +38,7 @@ public sealed class GoldenLogWriter
 
     /// <summary>What a replica committed, out of its journal, up to where its rows stand.</summary>
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Journal_of_a_replica()
     {
         string? folder = Environment.GetEnvironmentVariable("GOLDEN_REPLICA");

@@ -13,7 +13,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Hosting;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ActorSystemKeeperSpecs
 {
     private static readonly WireProtocol Text = new WireProtocol("text").Add("text", StringValue.Parser);

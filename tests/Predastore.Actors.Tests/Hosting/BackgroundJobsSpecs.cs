@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Tests.Client;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Hosting;
 
@@ -35,7 +36,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
         var host = new BackgroundJobs(NullLogger.Instance, TimeProvider.System);
         var run = new JobRun(job, host, NullLogger.Instance, TimeProvider.System);
         Task running = run.RunAsync(stop.Token);
-        await began.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await began.Task.WaitAsync(WaitLimit.Seconds(20));
 
         // The newest registration is called first. This one keeps the round from hearing of the stop until the job has ended.
         using CancellationTokenRegistration first = stop.Token.Register(() =>
@@ -153,7 +154,7 @@ public sealed class BackgroundJobsSpecs : IDisposable
         var job = new Job(
             "count", JobEffects.None, TimeSpan.FromDays(1), CountAsync) { FirstPause = TimeSpan.Zero, Tolerates = _ => true };
 
-        await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));
+        await _jobs.RunAsync(job, _stop.Token).WaitAsync(WaitLimit.Seconds(60));
 
         Assert.Empty(troubles);
         Assert.Equal((JobState.Done, 1L, 1L, "no quorum"), (State.State, State.Rounds, State.Faults, State.LastFault));
@@ -173,9 +174,9 @@ public sealed class BackgroundJobsSpecs : IDisposable
         var job = new Job("walk", JobEffects.None, TimeSpan.Zero, WalkAsync) { CursorName = "walk" };
 
         _jobs.Cursors = cursors;
-        await _jobs.RunAsync(job, _stop.Token).WaitAsync(TimeSpan.FromSeconds(60));
+        await _jobs.RunAsync(job, _stop.Token).WaitAsync(WaitLimit.Seconds(60));
         await new BackgroundJobs(NullLogger.Instance, _time) { Cursors = cursors }.RunAsync(job, default)
-            .WaitAsync(TimeSpan.FromSeconds(60));
+            .WaitAsync(WaitLimit.Seconds(60));
 
         Assert.Equal(["", "b", ""], starts);
         Assert.Equal(["b", ""], cursors.Written);

@@ -2,12 +2,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Tests.Client;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Hosting;
 
 public sealed class IdleJobSpecs
 {
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), Limit = WaitLimit.Seconds(20);
 
     [Fact]
     public async Task Job_that_blocks_the_shared_thread_should_not_stop_the_others()

@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -19,7 +17,7 @@ namespace Predastore.Actors.Tests.Hosting;
 /// </summary>
 internal sealed class LoopbackCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan Patience = WaitLimit.Seconds(40);
 
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
@@ -28,6 +26,7 @@ internal sealed class LoopbackCluster : IAsyncDisposable
     private readonly Config? _overrides;
     private readonly WireProtocol[] _protocols;
     private readonly List<ClusterTrust> _trusts = [];
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
 
     public LoopbackCluster(
         int nodes,
@@ -39,17 +38,14 @@ internal sealed class LoopbackCluster : IAsyncDisposable
         _compose = compose ?? ((_, _) => { });
         _overrides = ConfigurationFactory.ParseString(overrides);
         _protocols = protocols;
-        (string net, int port) = FreeNet(nodes);
-        Net = net;
-        Port = port;
-        Nodes = Enumerable.Range(1, nodes).ToDictionary(n => (uint)n, n => new ControlAddress($"{net}.{n}", port));
+        Nodes = Enumerable.Range(1, nodes).ToDictionary(n => (uint)n, n => new ControlAddress(_network.Host(n), Port));
         DbNodes = [.. Nodes.Keys.Take(dbNodes)];
         Ca = DevelopmentCa.Create("test cluster");
     }
 
-    public string Net { get; }
+    public string Net => _network.Prefix.TrimEnd('.');
 
-    public int Port { get; }
+    public int Port => _network.DataPort(1);
 
     public DevelopmentCa Ca { get; }
 
@@ -157,34 +153,11 @@ internal sealed class LoopbackCluster : IAsyncDisposable
         await Task.WhenAll(_keepers.Values.Select(keeper => keeper.DisposeAsync().AsTask()));
         foreach (ClusterTrust trust in _trusts) trust.Dispose();
         Ca.Dispose();
+        _network.Dispose();
     }
 
     private static string Describe(ActorSystemKeeper keeper) =>
         $"{keeper.Node} up={keeper.IsUp} sees {string.Join(',', keeper.Topology.View.Nodes.Values.Select(n => $"{n.Node}:{n.Up}/{n.Reachable}"))}";
-
-    /// <summary>A /24 of loopback, and a port that is free on its first addresses.</summary>
-    public static (string Net, int Port) FreeNet(int nodes)
-    {
-        while (true)
-        {
-            string net = $"127.{Random.Shared.Next(20, 250)}.{Random.Shared.Next(1, 250)}";
-            int port = Random.Shared.Next(20_000, 30_000);
-            try
-            {
-                foreach (int n in Enumerable.Range(1, nodes))
-                {
-                    using var probe = new TcpListener(IPAddress.Parse($"{net}.{n}"), port);
-                    probe.Start();
-                }
-
-                return (net, port);
-            }
-            catch (SocketException)
-            {
-                // Taken: try another.
-            }
-        }
-    }
 }
 
 /// <summary>Keeps log lines for assertions and failing tests.</summary>

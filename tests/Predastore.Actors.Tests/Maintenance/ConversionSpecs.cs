@@ -7,7 +7,7 @@ using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ConversionSpecs : IAsyncLifetime
 {
     private static readonly byte[] Text = Compressible.Text(300_000, 1);

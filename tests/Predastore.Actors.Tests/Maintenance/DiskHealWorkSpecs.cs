@@ -3,7 +3,7 @@ using Predastore.Actors.Metadata;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class DiskHealWorkSpecs
 {
     private const int Objects = 60;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
@@ -39,6 +40,6 @@ public sealed class GateLoadSpecs
 
         first.Dispose();
 
-        Assert.Same(urgent, await Task.WhenAny(safe, urgent).WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Same(urgent, await Task.WhenAny(safe, urgent).WaitAsync(WaitLimit.Seconds(30)));
     }
 }

@@ -18,7 +18,7 @@ public sealed class HealReporterSpecs
         fixture.Metadata.Before = command =>
         {
             if (command.QueueHeal is not null)
-                gate.Wait(TimeSpan.FromSeconds(30));
+                gate.Wait(WaitLimit.Seconds(30));
         };
         await using var reporter = new HealReporter(fixture.Parts.Proposer, NullLogger.Instance);
         for (int i = 0; i < 100; i++)

@@ -7,6 +7,7 @@ using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Hosting;
 using Predastore.Actors.Tests.Migration;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Maintenance;
@@ -167,7 +168,7 @@ public sealed class LifecycleWorkSpecs
         fixture.Time.Advance(TimeSpan.FromDays(3));
         var work = new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance);
         await new JobWalk("lifecycle", cursors ?? new ListedCursors(), time ?? fixture.Time)
-            .RunAsync(work.RunAsync, new(default)).WaitAsync(TimeSpan.FromSeconds(60));
+            .RunAsync(work.RunAsync, new(default)).WaitAsync(WaitLimit.Seconds(60));
         var all = new ListVersions { Bucket = fixture.Bucket.Name, AllVersions = true, Limit = 1000 };
         return [.. fixture.Metadata.Ask(new Query { ListVersions = all }).Entries.Select(entry => entry.Version.Etag)];
     }

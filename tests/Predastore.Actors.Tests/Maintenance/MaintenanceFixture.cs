@@ -26,7 +26,7 @@ internal sealed partial class MaintenanceFixture : IAsyncDisposable
 {
     public static readonly Guid ClusterId = Guid.Parse("00112233-4455-6677-8899-aabbccddeeff");
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(30);
 
     private readonly ActorSystem _system = ActorSystem.Create("maintenance", "akka { loglevel = ERROR, stdout-loglevel = ERROR }");
     private readonly ClusterViewHolder _view = new();

@@ -94,7 +94,7 @@ public sealed class PinnedShardSpecs : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Paused_download_should_not_count_as_a_waiting_client()
     {
         await Fixture.PutAsync("own", Size);

@@ -4,7 +4,7 @@ using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RebalanceWorkSpecs
 {
     private const int Objects = 150;

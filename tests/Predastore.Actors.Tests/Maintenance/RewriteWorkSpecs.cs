@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
@@ -120,7 +121,7 @@ public sealed class RewriteWorkSpecs : ThreeDiskSpecs
         fixture.Time.Advance(debt - TimeSpan.FromSeconds(1));
         Assert.False(next.IsCompleted);
         fixture.Time.Advance(TimeSpan.FromSeconds(2));
-        await next.WaitAsync(TimeSpan.FromSeconds(10));
+        await next.WaitAsync(WaitLimit.Seconds(10));
     }
 
     [Fact]

@@ -8,13 +8,14 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Maintenance.Wire;
 using Predastore.Actors.Metadata;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Maintenance;
 
 /// <summary>Node 1 runs a consistency check with the help of nodes 2 and 3.</summary>
 public sealed class SpreadCensusSpecs
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(20);
 
     [Theory]
     [InlineData("works", null)]

@@ -7,7 +7,7 @@ using Predastore.Testing;
 namespace Predastore.Actors.Tests.Maintenance;
 
 /// <summary>One object that was copied to thousands of buckets, whose keys fit into no command together.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class WidelySharedDataSpecs : IAsyncLifetime
 {
     private static readonly byte[] Text = Compressible.Text(300_000, 1);

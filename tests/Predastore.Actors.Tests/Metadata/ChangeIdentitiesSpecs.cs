@@ -72,7 +72,7 @@ public sealed class ChangeIdentitiesSpecs : BenchSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Audit_should_keep_the_newest_rows()
     {
         int written = (int)KeySchema.AuditRowsMax + 5;

@@ -9,7 +9,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>A replica that begins a group anew, from the rows of another one.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RecoverySpecs : IDisposable
 {
     private readonly string _root = Directory.CreateTempSubdirectory("recovery-").FullName;

@@ -1,6 +1,7 @@
 using Predastore.Actors.Backups;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Sites;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Metadata;
 
@@ -113,6 +114,6 @@ public sealed class VersionRulesSpecs : SitePairSpecs
     {
         var head = new RestoreHead { ClusterId = East.View.Id, Bucket = new(), Version = row, Target = "b" };
         return new RestoreSessions(East.Store, East.Masters, _pair.Time)
-            .BeginAsync(Guid.NewGuid(), RestoreStream.Frame(head), default).WaitAsync(TimeSpan.FromSeconds(30));
+            .BeginAsync(Guid.NewGuid(), RestoreStream.Frame(head), default).WaitAsync(WaitLimit.Seconds(30));
     }
 }

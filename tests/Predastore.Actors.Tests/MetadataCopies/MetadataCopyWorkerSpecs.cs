@@ -3,6 +3,7 @@ using Predastore.Actors.MetadataCopies;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Metrics;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -81,11 +82,11 @@ public sealed class MetadataCopyWorkerSpecs
         bench.Disk.Fault = call =>
         {
             if (call.Path.Contains("rows-", StringComparison.Ordinal) && writing.TrySetResult())
-                resume.Wait(TimeSpan.FromMinutes(1));
+                resume.Wait(WaitLimit.Seconds(60));
             return null;
         };
         await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
-        await writing.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        await writing.Task.WaitAsync(WaitLimit.Seconds(60));
         for (int number = 0; number < 160; number++)
             bench.Put($"late-{number}", 60_000);
         await bench.Worker.RunRoundAsync(bench.View, bench.Open, default);
@@ -230,7 +231,7 @@ public sealed class MetadataCopyWorkerSpecs
         using var resume = new ManualResetEventSlim();
         await bench.SettleAsync();
         bench.Disk.Fault = call => call.Path.StartsWith("/d1", StringComparison.Ordinal)
-            && !resume.Wait(TimeSpan.FromMinutes(1)) ? new IOException("timeout") : null;
+            && !resume.Wait(WaitLimit.Seconds(60)) ? new IOException("timeout") : null;
         MetadataCopyDisk disk = bench.Worker.Disks[0];
         await bench.Time.UntilAsync(disk.MakeRoomAsync(disk.Copies[0], default), DiskDeadlines.Look);
         bench.Time.Advance(2 * DiskDeadlines.Hung);

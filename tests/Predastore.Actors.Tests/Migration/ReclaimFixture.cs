@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
 using Predastore.Actors.Tests.Maintenance;
 using Predastore.Simulation.Tests.Store;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Migration;
 
@@ -89,7 +90,7 @@ internal sealed class ReclaimFixture : IMigrationCluster, IAsyncDisposable
         for (int i = 0; i < rounds; i++)
         {
             Store.Time.Advance(TimeSpan.FromHours(2));
-            await _service.Jobs[job].Round(new JobRound(default)).WaitAsync(TimeSpan.FromSeconds(60));
+            await _service.Jobs[job].Round(new JobRound(default)).WaitAsync(WaitLimit.Seconds(60));
         }
     }
 }

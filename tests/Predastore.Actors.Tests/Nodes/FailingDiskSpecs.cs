@@ -13,7 +13,7 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Nodes;
 
 /// <summary>A node with four disks and two copies of each object. The hardware sweep has the faults of real kernels.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class FailingDiskSpecs : IAsyncLifetime, IDisposable
 {
     private const int Objects = 120;

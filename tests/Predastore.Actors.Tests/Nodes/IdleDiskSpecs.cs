@@ -12,7 +12,7 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Nodes;
 
 /// <summary>A node whose boot counts are due every 20 ms instead of every minute.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class IdleDiskSpecs : IAsyncLifetime, IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -7,7 +7,7 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Nodes;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class NewRingSpecs
 {
     [Fact]

@@ -5,7 +5,7 @@ using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Nodes;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class NodeDisksSpecs : IAsyncLifetime, IDisposable
 {
     private static readonly uint[] Ids = [101, 102, 103, 104];

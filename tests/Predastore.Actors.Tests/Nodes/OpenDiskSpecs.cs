@@ -2,13 +2,14 @@ using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using Predastore.Actors.Nodes;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Nodes;
 
 public sealed class OpenDiskSpecs : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private readonly SegmentStore _store = SegmentStore.Open(
         new MemoryDisk(), new MemoryKvFactory(), new SegmentStoreOptions("/d", Guid.Empty, 7, Guid.Empty));

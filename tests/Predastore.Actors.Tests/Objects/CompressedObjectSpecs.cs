@@ -36,7 +36,7 @@ public sealed class CompressedObjectSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Ranges_should_cross_two_and_four_gibibytes()
     {
         await using var fixture = new StreamFixture(2, 1, 3);
@@ -113,7 +113,7 @@ public sealed class CompressedObjectSpecs
             return free is not null;
         });
         byte[] got = new byte[Body.Length];
-        await Task.WhenAll(copy, pipe.Reader.AsStream().ReadExactlyAsync(got).AsTask()).WaitAsync(TimeSpan.FromSeconds(20));
+        await Task.WhenAll(copy, pipe.Reader.AsStream().ReadExactlyAsync(got).AsTask()).WaitAsync(WaitLimit.Seconds(20));
         Assert.Equal(Body, got);
     }
 

@@ -14,7 +14,7 @@ public sealed class PiecePrefetcherSpecs
 {
     private const int Piece = 512 << 10;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Timeout = WaitLimit.Seconds(60);
     private static readonly byte[] Body = Noise.Bytes(4 * PieceListSpecs.PartBytes, 1);
 
     [Theory]

@@ -40,7 +40,7 @@ public sealed class ShardRaceSpecs
         await Task.Run(first.SetResult);
         parity.SetResult();
 
-        Dictionary<int, ShardRun> runs = await race.WaitAsync(TimeSpan.FromSeconds(20));
+        Dictionary<int, ShardRun> runs = await race.WaitAsync(WaitLimit.Seconds(20));
         foreach (int shard in new[] { 0, 1, 2 })
         {
             Assert.Equal(
@@ -113,7 +113,7 @@ public sealed class ShardRaceSpecs
 
         Assert.InRange(time.GetElapsedTime(started), HedgeDelay.Max, TimeSpan.MaxValue);
         data.SetResult();
-        foreach (ShardRun run in (await race.WaitAsync(TimeSpan.FromSeconds(20))).Values)
+        foreach (ShardRun run in (await race.WaitAsync(WaitLimit.Seconds(20))).Values)
             run.Dispose();
     }
 
@@ -161,7 +161,7 @@ public sealed class ShardRaceSpecs
             return fixture.Shards.Reads.GetValueOrDefault(row.Placement[0]) == 2 && fixture.Shards.Reads.ContainsKey(row.Placement[2]);
         });
         others.SetResult();
-        foreach (ShardRun run in (await race.WaitAsync(TimeSpan.FromSeconds(20))).Values)
+        foreach (ShardRun run in (await race.WaitAsync(WaitLimit.Seconds(20))).Values)
             run.Dispose();
         Assert.Equal(2, fixture.Shards.OpenReads);
 
@@ -188,7 +188,7 @@ public sealed class ShardRaceSpecs
         await ScriptedMetadata.UntilAsync(() => fixture.Shards.OpenReads == 2);
 
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => race.WaitAsync(TimeSpan.FromSeconds(20)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => race.WaitAsync(WaitLimit.Seconds(20)));
         time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(2, fixture.Shards.OpenReads);
 

@@ -90,7 +90,7 @@ public sealed class ShardStreamSpecs
             Task<PlainPiece> reading = reader.ReadAsync(piece * Piece, Math.Min(Piece, Body.Length - (piece * Piece)), default);
             if (piece == 2 || (piece == 3 && lateForPieces > 1))
                 await HedgeAsync(fixture, reading);
-            using PlainPiece read = await reading.WaitAsync(TimeSpan.FromSeconds(20));
+            using PlainPiece read = await reading.WaitAsync(WaitLimit.Seconds(20));
             got.Write(StreamFixture.BytesOf(read));
         }
 

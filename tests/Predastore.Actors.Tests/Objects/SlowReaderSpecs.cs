@@ -13,7 +13,7 @@ public sealed class SlowReaderSpecs
     private const int BodyBytes = 5_000_001;
     private const int LargePiece = 512 << 10;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     [Theory]
     [InlineData(400_000)]

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Tests.Objects;
 /// <summary>What is under way when an upload or a read is torn down: nothing may use a buffer or an output afterwards.</summary>
 public sealed class TornStreamSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     [Fact]
     public async Task Upload_that_lost_its_quorum_should_not_end_before_the_read_of_its_body()

@@ -10,7 +10,7 @@ namespace Predastore.Actors.Tests.Objects;
 /// <summary>What uploads hold on other nodes, and what becomes of those for which there is no permit.</summary>
 public sealed class UploadPermitsSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     [Fact]
     public async Task Upload_should_hold_no_permit_before_its_first_batch_has_come()

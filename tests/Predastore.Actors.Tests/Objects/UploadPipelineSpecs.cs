@@ -12,7 +12,7 @@ public sealed class UploadPipelineSpecs
 {
     private const int Batch = 512 << 10;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = WaitLimit.Seconds(30);
 
     [Theory]
     [InlineData(false)]

@@ -4,7 +4,7 @@ using Predastore.Actors.Raft;
 namespace Predastore.Actors.Tests.Raft;
 
 /// <summary>One apply takes long, as a batch of large deletions does.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class BlockedReplicaSpecs
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);

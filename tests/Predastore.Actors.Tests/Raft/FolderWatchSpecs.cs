@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Raft.Bootstrap;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -62,7 +63,7 @@ public sealed class FolderWatchSpecs : IDisposable
             _time.Advance(TimeSpan.FromSeconds(1));
 
             // Virtual time would else outrun the look, which then counts as hung.
-            Assert.True(DiskQueue.Of(_folder).Share<string?>(_watch, () => null).Wait(TimeSpan.FromMinutes(1)));
+            Assert.True(DiskQueue.Of(_folder).Share<string?>(_watch, () => null).Wait(WaitLimit.Seconds(60)));
         }
 
         return _watch.Health.Trouble;

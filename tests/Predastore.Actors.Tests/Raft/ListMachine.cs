@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Raft;
 
@@ -75,7 +76,7 @@ internal sealed class ListMachine(string root) : IStateMachine
 
     public ReadOnlyMemory<byte>[] Apply(ReadOnlySpan<CommittedEntry> entries)
     {
-        Assert(AppliesFlow.Wait(TimeSpan.FromMinutes(1)));
+        Assert(AppliesFlow.Wait(WaitLimit.Seconds(60)));
         lock (_gate)
         {
             Batches++;

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Raft;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Raft;
 
@@ -43,7 +44,7 @@ public sealed class LoopTurnsSpecs : IRaftPeers
         {
             var other = new Thread(() => _turns.Offer(new RaftMessage()));
             other.Start();
-            Assert.True(other.Join(TimeSpan.FromSeconds(20)));
+            Assert.True(other.Join(WaitLimit.Seconds(20)));
         });
 
         Assert.Equal((0, 1), (_handled.Count, _mailbox.Count));

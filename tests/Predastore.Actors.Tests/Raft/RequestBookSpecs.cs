@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Tests.Raft.Core;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Raft;
@@ -27,8 +28,8 @@ public sealed class RequestBookSpecs
         group.Force(3);
         book.ExpireForwards();
 
-        Assert.Equal(ProposeOutcome.Unknown, (await command.Answer.Task.WaitAsync(TimeSpan.FromSeconds(5))).Outcome);
-        await Assert.ThrowsAsync<TimeoutException>(() => read.Answer.Task.WaitAsync(TimeSpan.FromSeconds(5)));
+        Assert.Equal(ProposeOutcome.Unknown, (await command.Answer.Task.WaitAsync(WaitLimit.Seconds(5))).Outcome);
+        Assert.IsType<TimeoutException>(read.Answer.Task.Exception?.InnerException);
     }
 
     [Fact]
@@ -47,6 +48,6 @@ public sealed class RequestBookSpecs
         book.OnChange(new RaftRequests.Change(new MembershipChange(MembershipStep.AddLearner, Group.Id(4), AcceptLess: false)));
 
         Assert.Equal(place, group[2].Log.LastIndex);
-        Assert.Equal(ProposeOutcome.Unknown, (await command.Answer.Task.WaitAsync(TimeSpan.FromSeconds(5))).Outcome);
+        Assert.Equal(ProposeOutcome.Unknown, (await command.Answer.Task.WaitAsync(WaitLimit.Seconds(5))).Outcome);
     }
 }

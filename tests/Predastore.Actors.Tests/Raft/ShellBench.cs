@@ -16,7 +16,7 @@ namespace Predastore.Actors.Tests.Raft;
 /// <summary>One replica, node 1 of three, with a real journal; the test speaks for the others.</summary>
 internal sealed class ShellBench : IRaftPeers, IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private readonly string _root = Directory.CreateTempSubdirectory("raft-bench-").FullName;
     private readonly ActorSystem _system;

@@ -21,22 +21,22 @@ namespace Predastore.Actors.Tests.Raft;
 /// </summary>
 internal sealed class ShellCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
+    public static readonly TimeSpan Patience = WaitLimit.Seconds(40);
 
     private readonly string _root = Directory.CreateTempSubdirectory("raft-shell-").FullName;
     private readonly InProcessHub _hub = new();
     private readonly Dictionary<uint, ShellNode> _nodes = [];
     private readonly Func<RaftShellSettings, RaftShellSettings> _shell;
-    private readonly string _net;
-    private readonly int _port;
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly uint _count;
 
     public ShellCluster(uint nodes, Func<RaftShellSettings, RaftShellSettings>? shell = null)
     {
         _count = nodes;
         _shell = shell ?? (settings => settings);
-        (_net, _port) = LoopbackCluster.FreeNet((int)nodes);
     }
+
+    private int Port => _network.DataPort(1);
 
     public ShellNode this[uint node] => _nodes[node];
 
@@ -64,8 +64,8 @@ internal sealed class ShellCluster : IAsyncDisposable
         {
             Node = node,
             DbNodes = [.. Enumerable.Range(1, (int)_count).Select(n => (uint)n).Where(n => n != forgotten)],
-            ControlAddress = n => n == forgotten ? null : new Address("akka.tcp", "predastore", $"{_net}.{n}", _port),
-            DataPeer = n => n == forgotten ? null : new Peer(n, $"{_net}.{n}", _port),
+            ControlAddress = n => n == forgotten ? null : new Address("akka.tcp", "predastore", _network.Host((int)n), Port),
+            DataPeer = n => n == forgotten ? null : new Peer(n, _network.Host((int)n), Port),
             DataPath = DataPath(node),
             Machine = machine,
             Client = new ShardClient(_hub.Transport(node)),
@@ -80,7 +80,7 @@ internal sealed class ShellCluster : IAsyncDisposable
         replica.Serve((kind, handler) => service.Handle(kind, kind != RaftBulk.SnapshotKind
             ? handler
             : (input, output, peer, cancel) => handler(Snapshots.Wrap(input), output, peer, cancel)));
-        ITransportListener listener = _hub.Listen($"{_net}.{node}", _port, node, new ShardServer(service).HandleAsync);
+        ITransportListener listener = _hub.Listen(_network.Host((int)node), Port, node, new ShardServer(service).HandleAsync);
         Config config = ConfigurationFactory.ParseString($$"""
             akka {
               loglevel = WARNING
@@ -88,7 +88,7 @@ internal sealed class ShellCluster : IAsyncDisposable
               log-dead-letters = off
               log-serializer-override-on-start = off
               actor.provider = remote
-              remote.dot-netty.tcp { hostname = "{{_net}}.{{node}}", port = {{_port}} }
+              remote.dot-netty.tcp { hostname = "{{_network.Host((int)node)}}", port = {{Port}} }
             }
             """).WithFallback(RaftHosting.Configuration);
         ActorSystem system = ActorSystem.Create("predastore", ActorSystemSetup.Create(
@@ -163,6 +163,7 @@ internal sealed class ShellCluster : IAsyncDisposable
         foreach (uint node in _nodes.Keys.ToArray())
             await StopAsync(node);
         _hub.Dispose();
+        _network.Dispose();
         Directory.Delete(_root, recursive: true);
     }
 }

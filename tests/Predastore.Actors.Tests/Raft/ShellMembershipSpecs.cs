@@ -7,7 +7,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft;
 
 /// <summary>Whole replicas: who belongs to the group, and who is only fetched anew.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ShellMembershipSpecs
 {
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(10);

@@ -5,7 +5,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft;
 
 /// <summary>Whole replicas: bootstrap, journal, both planes.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ShellSpecs
 {
     [Fact]

@@ -17,7 +17,7 @@ namespace Predastore.Actors.Tests.Remoting;
 
 /// <summary>Two ends of one association, on a real connection.</summary>
 [Collection(BusyPool.Name)]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ControlAssociationSpecs : IAsyncLifetime
 {
     private const int FrameMax = 128_064;

@@ -19,7 +19,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Remoting;
 
 /// <summary>The control port against strangers: each is refused, and the node goes on serving its cluster.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ControlTransportSpecs : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);

@@ -6,7 +6,7 @@ using static Predastore.Actors.Tests.Rewind.LeaderBench;
 namespace Predastore.Actors.Tests.Rewind;
 
 /// <summary>Every object or part is stored in 2 MB, with a shard of 1 MB on the disk. Only the logical sizes differ.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class CompressedHistorySpecs : IDisposable
 {
     private const ulong StoredBytes = 2 * Megabyte;

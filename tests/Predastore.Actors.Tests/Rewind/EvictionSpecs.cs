@@ -14,7 +14,7 @@ public sealed class EvictionSpecs : IDisposable
     [Theory]
     [InlineData(5, 600, 190)]
     [InlineData(15, 1500, 90)]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Steady_overwrites_should_never_meet_a_full_disk(int perSecond, int overwrites, int keptMin)
     {
         BucketRow bucket = _leader.Fill("b", 700);
@@ -163,7 +163,7 @@ public sealed class EvictionSpecs : IDisposable
     [Theory]
     [InlineData(100, 20)]
     [InlineData(4500, 0)]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Objects_that_a_restore_has_deleted_should_outlast_eviction_for_an_hour(int seconds, int kept)
     {
         BucketRow bucket = _leader.Fill("b", 20);

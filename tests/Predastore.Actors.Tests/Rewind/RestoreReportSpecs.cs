@@ -20,7 +20,7 @@ public sealed class RestoreReportSpecs : RestoreBench
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void All_left_out_keys_should_be_listed_in_pages_until_their_restore_is_forgotten()
     {
         BucketRow bucket = Bench.Bucket();

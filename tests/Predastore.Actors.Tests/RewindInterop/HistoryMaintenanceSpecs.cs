@@ -10,6 +10,7 @@ using Predastore.Actors.Tests.Hosting;
 using Predastore.Actors.Tests.Maintenance;
 using Predastore.Actors.Tests.Metadata;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using static Predastore.Actors.Tests.Maintenance.MaintenanceFixture;
 
@@ -112,7 +113,7 @@ public sealed class HistoryMaintenanceSpecs
 
         Task ExpireAsync() => new JobWalk("lifecycle", new ListedCursors(), fixture.Time)
             .RunAsync(new LifecycleWork(fixture.Parts, LifecycleClock.Real, NullLogger.Instance).RunAsync, new(default))
-            .WaitAsync(TimeSpan.FromSeconds(60));
+            .WaitAsync(WaitLimit.Seconds(60));
     }
 
     // The rotation pages through the buckets by name, so it can miss one whose row moves.

@@ -1,5 +1,6 @@
 using Predastore.Actors.Serialization;
 using Predastore.Shards.Protocol;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Serialization;
@@ -12,8 +13,7 @@ public sealed class MessageBodySpecs
     [InlineData(100_000)]
     public async Task Body_up_to_the_limit_should_be_read_whole(int bytes)
     {
-        byte[] body = new byte[bytes];
-        Random.Shared.NextBytes(body);
+        byte[] body = Noise.Next(bytes);
         ReadOnlyMemory<byte> read = await MessageBody.ReadAsync(new MemoryStream(body), 100_000, "request", CancellationToken.None);
         Assert.Equal(body, read.ToArray());
     }

@@ -3,6 +3,7 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Google.Protobuf.WellKnownTypes;
 using Predastore.Actors.Serialization;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Serialization;
@@ -16,7 +17,7 @@ public sealed class StrictMessagesSpecs() : TestKit(StrictMessages.Setup(
         var sent = new StringValue { Value = "x" };
         TestActor.Tell(sent);
 
-        Assert.NotSame(sent, ExpectMsg(sent));
+        Assert.NotSame(sent, ExpectMsg(sent, WaitLimit.Seconds(3)));
     }
 
     [Fact]
@@ -32,7 +33,7 @@ public sealed class StrictMessagesSpecs() : TestKit(StrictMessages.Setup(
     {
         var local = new Local();
         TestActor.Tell(local);
-        Assert.Same(local, ExpectMsg<Local>());
+        Assert.Same(local, ExpectMsg<Local>(WaitLimit.Seconds(3)));
 
         Assert.Equal(TestActor, (await TestActor.Ask<ActorIdentity>(new Identify(1), TimeSpan.FromSeconds(10))).Subject);
     }

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Sites;
 
@@ -102,7 +103,7 @@ public sealed class CarriedTokenSpecs : SitePairSpecs
 
     private static HistoryToken? Extend(TestSite site)
     {
-        var extend = new ChangeLink { Link = site.Links()[0].Id, TokenNonce = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
+        var extend = new ChangeLink { Link = site.Links()[0].Id, TokenNonce = BitConverter.ToUInt64(Noise.Next(8)) };
         return site.Must(new Command { ChangeLink = extend }).Links.History?.Token;
     }
 

@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Sites;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Sites;
 
@@ -70,7 +71,7 @@ public sealed class SiteSwitchoverSpecs : SitePairSpecs, IAsyncLifetime
         _pair.Stall = new TaskCompletionSource().Task;
         Task round = East.RoundAsync();
         _pair.Time.Advance(TimeSpan.FromSeconds(3));
-        await round.WaitAsync(TimeSpan.FromSeconds(10));
+        await round.WaitAsync(WaitLimit.Seconds(10));
         await East.RoundAsync();
 
         Assert.Equal(ResultCode.ResultOk, East.TryPut("b", "k", "text").Code);

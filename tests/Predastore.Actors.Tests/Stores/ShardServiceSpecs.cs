@@ -6,6 +6,7 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Stores;
@@ -14,7 +15,7 @@ public sealed class ShardServiceSpecs : IAsyncDisposable
 {
     private const uint Id = 7;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
     private static readonly PeerIdentity Peer = new(1, TransportKind.InProcess, null);
 
     private readonly ActorSystem _system = ActorSystem.Create("stores");

@@ -9,13 +9,14 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Actors.Tests.Stores;
 
 public sealed class StoreActorSpecs : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private static readonly SegmentStoreOptions Options = new("/d", Guid.Empty, 7, Guid.Empty)
     {
@@ -149,6 +150,6 @@ public sealed class StoreActorSpecs : TestKit
     private void Settle()
     {
         _actor.Tell(new Identify("settled"), TestActor);
-        ExpectMsg<ActorIdentity>(TimeSpan.FromSeconds(10));
+        ExpectMsg<ActorIdentity>(WaitLimit.Seconds(10));
     }
 }

@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Topology;
+using Predastore.Testing;
 
 namespace Predastore.Actors.Tests.Topology;
 
@@ -39,7 +40,7 @@ public sealed class DataLinksSpecs
             => new TaskCompletionSource<byte[]>().Task);
         var query = new Query { GetBucket = new() { Name = new string('x', MetadataEndpoint.ControlBytesMax) } };
 
-        Task asking = metadata.QueryAsync(query, TimeSpan.FromHours(1), default).WaitAsync(TimeSpan.FromSeconds(30));
+        Task asking = metadata.QueryAsync(query, TimeSpan.FromHours(1), default).WaitAsync(WaitLimit.Seconds(30));
 
         Assert.Equal(StoreFailure.Unavailable, (await Assert.ThrowsAsync<StoreException>(() => asking)).Failure);
     }

@@ -7,7 +7,7 @@ using Predastore.Actors.Topology;
 
 namespace Predastore.Actors.Tests.Topology;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MembershipTicksSpecs
 {
     private static readonly string[] All = [MembershipTicks.Gossip, MembershipTicks.Lead, MembershipTicks.Reap];

@@ -10,7 +10,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Topology;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class TopologyActorSpecs
 {
     [Fact]

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Actors.Tracing;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Tracing;
@@ -43,7 +44,7 @@ public sealed class TracerSpecs
         for (uint read = 0; read < 2000; read++)
             trace.TimeShard("shard read", 1 + (read % 2), default, read).Dispose();
         _tracer.End(trace, 200, () => new TracedRequest());
-        Assert.Equal([(1u, 1000u), (2u, 1000u)], (await told.Task.WaitAsync(TimeSpan.FromMinutes(1))).Spans.Select(span => (span.Storage, span.Count)));
+        Assert.Equal([(1u, 1000u), (2u, 1000u)], (await told.Task.WaitAsync(WaitLimit.Seconds(60))).Spans.Select(span => (span.Storage, span.Count)));
         Assert.Equal(RequestTrace.MarksMax, trace.Marks().Length);
     }
 }

@@ -105,9 +105,10 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Upgrade_from_level_4_should_make_nobody_an_administrator()
     {
-        ClusterShape shape = ClusterShape.ThreeOfFile with { Program = OlderPrograms.RequireLong(OlderPrograms.LevelFour) };
+        ClusterShape shape = ClusterShape.ThreeOfFile with { Program = OlderPrograms.Require(OlderPrograms.LevelFour) };
         await ServerHosts.RunAsync(shape, output, async cluster =>
         {
             var matrix = new AdminMatrix(Root);
@@ -171,8 +172,9 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Standby_should_get_administrators_only_once_it_enforces_their_permissions()
-        => TwoSites.RunAsync(OneNodeOf(OlderPrograms.RequireLong(OlderPrograms.LevelFour)), output, async sites =>
+        => TwoSites.RunAsync(OneNodeOf(OlderPrograms.Require(OlderPrograms.LevelFour)), output, async sites =>
         {
             (HttpClient primary, HttpClient standby) = (sites.Here.Cluster.Http(), sites.There.Cluster.Http());
             await sites.JoinAsync();

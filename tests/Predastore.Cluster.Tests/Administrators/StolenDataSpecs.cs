@@ -12,6 +12,7 @@ public sealed class StolenDataSpecs : OneServerSpecs
     private const string KeyId = "key-of-ann", Secret = "secret-b4n7t1y6d9f2g5l8s3e0u6i1a";
 
     [Fact]
+    [Trait("Tier", "Gate")]
     public async Task Disks_and_backups_without_the_master_key_should_reveal_no_content_and_no_secret()
     {
         await _server.StartAsync(_server["disks/d{1...3}"], "--encryption-key-file", _server["master.key"]);

@@ -5,6 +5,7 @@ using Amazon.S3;
 using Predastore.Actors.Problems;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Server;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Alerts;
@@ -162,6 +163,6 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
     {
         using AmazonS3Client s3 = _server.Client();
         await s3.PutObjectAsync(
-            new() { BucketName = Bucket, Key = key, InputStream = new MemoryStream(RandomNumberGenerator.GetBytes(300_000)) });
+            new() { BucketName = Bucket, Key = key, InputStream = new MemoryStream(Noise.Next(300_000)) });
     }
 }

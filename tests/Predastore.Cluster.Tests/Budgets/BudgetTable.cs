@@ -9,9 +9,12 @@ internal static class BudgetTable
 {
     private const int NameWidth = 40, CountWidth = 18;
 
+    // It counts the whole process, and so depends on how much background work falls into a request. The full tier checks it.
+    private const string AllocatedBytes = "allocated_bytes";
+
     private static readonly string FileName = Path.Combine(Checkout.Root, "tests/Predastore.Cluster.Tests/Budgets/budgets.txt");
 
-    public static string[] Columns { get; } = [.. WorkCounter.All.Select(work => work.Name), "allocated_bytes"];
+    public static string[] Columns { get; } = [.. WorkCounter.All.Select(work => work.Name), AllocatedBytes];
 
     public static Dictionary<string, long[]> Read() => File.ReadLines(FileName).Skip(1).ToDictionary(
         line => line[..NameWidth].TrimEnd(),
@@ -24,13 +27,14 @@ internal static class BudgetTable
     /// <summary>The counts that differ from their budget. One that has fallen far would hide the next increase.</summary>
     public static IEnumerable<string> Differences(long[] budget, long[] counted) =>
         from column in Enumerable.Range(0, Columns.Length)
+        where Columns[column] != AllocatedBytes || !WaitLimit.DetectsOnlyHangs
         where counted[column] > budget[column] + Margin(column, budget[column]) || counted[column] < budget[column] / 2
         select $"{Columns[column]} {counted[column]}, budget {budget[column]}";
 
     // The lengths of numbers in messages vary, and so does what the JIT compiler keeps on the stack.
     private static long Margin(int column, long budget) => Columns[column] switch
     {
-        "allocated_bytes" => (budget / 10) + 2048,
+        AllocatedBytes => (budget / 10) + 2048,
         "log_bytes" or "peer_bytes" => (budget / 50) + 64,
         _ => 0,
     };

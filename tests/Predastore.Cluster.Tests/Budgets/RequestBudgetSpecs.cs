@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
 using Predastore.Cluster.Tests.Chaos;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Budgets;
 
@@ -17,12 +17,15 @@ public sealed class RequestBudgetSpecs : IAsyncLifetime
     private const int TriesMin = 3, TriesToWrite = 32, DeletedKeys = 10;
 
     // Longer than a burst of background work, even on a busy machine.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(10);
     private static readonly bool Writes = Environment.GetEnvironmentVariable("WRITE_BUDGETS") == "1";
 
-    private readonly byte[] _small = Noise(1 << 10), _copied = Noise(64 << 10), _coded = Noise(1 << 20);
+    private readonly byte[] _small = Noise.Next(1 << 10), _copied = Noise.Next(64 << 10), _coded = Noise.Next(1 << 20);
     private InProcessCluster _cluster = null!;
     private int _gateway, _keys;
+
+    // The test has failed, so the remaining requests need not wait again.
+    private bool _hasMissed;
 
     public async Task InitializeAsync() => _cluster = await InProcessCluster.StartAsync();
 
@@ -51,8 +54,6 @@ public sealed class RequestBudgetSpecs : IAsyncLifetime
             row => BudgetTable.Differences(budgets[row.Key], row.Value).Select(what => $"{row.Key}: {what}"))];
         Assert.True(differences.Length == 0, $"{string.Join('\n', differences)}\nIf that is intended, run with WRITE_BUDGETS=1.");
     }
-
-    private static byte[] Noise(int length) => RandomNumberGenerator.GetBytes(length);
 
     private static byte[] Xml(string root, params IEnumerable<XElement> content)
         => Encoding.UTF8.GetBytes(new XElement(root, content).ToString());
@@ -90,8 +91,9 @@ public sealed class RequestBudgetSpecs : IAsyncLifetime
     {
         long[] lowest = _cluster.Count(prepare());
         var watch = Stopwatch.StartNew();
-        for (int tries = 1; tries < TriesMin || (watch.Elapsed < Patience && Differs()); tries++)
+        for (int tries = 1; tries < TriesMin || (!_hasMissed && watch.Elapsed < Patience && Differs()); tries++)
             lowest = [.. lowest.Zip(_cluster.Count(prepare()), Math.Min)];
+        _hasMissed |= Differs();
         return lowest;
 
         bool Differs() => BudgetTable.Differences(budget, lowest).Any();

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -11,7 +12,7 @@ public sealed class ChaosCluster : IDisposable
 {
     private const string Probes = "probes";
 
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RequestTimeout = WaitLimit.Seconds(15);
 
     private readonly ITestOutputHelper _output;
     private readonly ChaosOptions _options;

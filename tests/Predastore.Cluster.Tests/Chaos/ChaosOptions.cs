@@ -1,4 +1,5 @@
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Chaos;
@@ -10,7 +11,7 @@ public sealed record ChaosOptions
     public int Rounds { get; init; } = TestVariables.Number("CHAOS_ROUNDS", 3);
 
     /// <summary>CHAOS_SEED: draws keys, sizes and moments; printed by every run.</summary>
-    public int Seed { get; init; } = TestVariables.Number("CHAOS_SEED", Random.Shared.Next());
+    public int Seed { get; init; } = TestVariables.Number("CHAOS_SEED", Seeds.Next());
 
     /// <summary>CHAOS_WRITERS.</summary>
     public int Writers { get; init; } = TestVariables.Number("CHAOS_WRITERS", 4);
@@ -39,7 +40,7 @@ public sealed record ChaosOptions
     /// <summary>CHAOS_REPORT: a file that the figures are added to, a line a run.</summary>
     public string? Report { get; init; } = Environment.GetEnvironmentVariable("CHAOS_REPORT");
 
-    /// <summary>CHAOS_LONG=1: what takes too long for every build is wanted.</summary>
+    /// <summary>CHAOS_LONG=1: tests with a size of their own run at full size.</summary>
     public static bool IsLong => Environment.GetEnvironmentVariable("CHAOS_LONG") == "1";
 
     /// <summary>Writes figures to the output of a test, and to the report.</summary>
@@ -49,10 +50,4 @@ public sealed record ChaosOptions
         if (Report is { Length: > 0 })
             File.AppendAllText(Report, $"{DateTime.UtcNow:HH:mm:ss} {line}\n");
     }
-
-    /// <summary>Skips, visibly, what takes too long for every build.</summary>
-    public static void RequireLong() => Skip.IfNot(IsLong, "it takes minutes: scripts/chaos.sh runs it");
-
-    /// <summary>For a test of about a minute that does not fit into the time of continuous integration.</summary>
-    public static void RequireTime() => Skip.IfNot(IsLong, "continuous integration has no time for it");
 }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Chaos;
 
@@ -16,7 +17,7 @@ public sealed class Checker(Ledger ledger, IReadOnlyList<AmazonS3Client> clients
     private const int ConcurrentReads = 4;
 
     // A node that was frozen ends its actor system and joins anew before it answers.
-    private static readonly TimeSpan ReadLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReadLimit = WaitLimit.Seconds(30);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Checks all of it.</summary>

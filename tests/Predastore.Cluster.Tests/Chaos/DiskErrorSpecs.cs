@@ -28,9 +28,9 @@ public sealed class DiskErrorSpecs(ITestOutputHelper output)
     [InlineData("pread64,preadv2", "segments")]
     [InlineData("pwrite64", "segments")]
     [InlineData("write", "journal")]
+    [Trait("Tier", "Long")]
     public async Task Failed_call_should_lose_nothing(string call, string where)
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.RunAsync(async cluster =>

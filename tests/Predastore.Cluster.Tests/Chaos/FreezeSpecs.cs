@@ -31,9 +31,9 @@ public sealed class FreezeSpecs(ITestOutputHelper output)
     [InlineData(true)]
     [InlineData(false)]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Frozen_node_should_stop_nobody_and_come_back(bool leader)
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         ServerHosts cluster = chaos.Nodes;
         await cluster.RunAsync(async () =>

@@ -29,6 +29,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     [InlineData("flipped at the end")]
     [InlineData("zeros at the end")]
     [InlineData("cut off at the end")]
+    [Trait("Tier", "Long")]
     public Task Damaged_replica_should_say_so_and_not_vote(string damage) => RunAsync(async (chaos, keys) =>
     {
         ServerHosts cluster = chaos.Nodes;
@@ -56,6 +57,7 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Damage_of_all_journals_should_halt_the_cluster() => RunAsync(async (chaos, keys) =>
     {
         ServerHosts cluster = chaos.Nodes;
@@ -84,7 +86,6 @@ public sealed class JournalDamageSpecs(ITestOutputHelper output)
 
     private async Task RunAsync(Func<ChaosCluster, IReadOnlyList<string>, Task> body)
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(ClusterShape.Three, _options, output);
         chaos.Nodes.Logs.ExpectDiskErrors();
         await chaos.Nodes.RunAsync(async () =>

@@ -66,6 +66,7 @@ public sealed class KillSpecs(ITestOutputHelper output)
 
     // The history of a tagged object takes no reference, so its expiry frees the shards of the live object.
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Early_deletion_of_shards_should_be_noticed()
     {
         string? program = Environment.GetEnvironmentVariable("S3D_PLANTED_PROGRAM");

@@ -25,9 +25,9 @@ public sealed class NodeLossSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Kill_of_any_node_should_lose_nothing_and_stop_nobody()
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartCollectingAsync(ClusterShape.Three, _options, output);
         await chaos.RunAsync(async cluster =>
         {

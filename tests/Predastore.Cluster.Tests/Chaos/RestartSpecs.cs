@@ -20,9 +20,9 @@ public sealed class RestartSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Cluster_should_serve_soon_after_every_restart_of_all_nodes()
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);
         await chaos.RunAsync(async cluster =>
         {

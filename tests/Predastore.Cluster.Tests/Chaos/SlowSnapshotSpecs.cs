@@ -23,9 +23,9 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     private static readonly Link Slow = new(DelayMs: 100);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Snapshot_that_takes_ten_seconds_should_be_installed_at_the_first_try()
     {
-        ChaosOptions.RequireLong();
         const string Hocon = "predastore.count-interval = 300ms, predastore.raft-history.bytes-max = 0";
         await ServerHosts.RunAsync(ClusterShape.Three with { Hocon = Hocon, Relayed = true, Transport = "tls" }, output, async cluster =>
         {
@@ -52,9 +52,9 @@ public sealed class SlowSnapshotSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Replica_that_was_away_should_need_no_snapshot_while_the_history_reaches_back()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await cluster.KillAsync(Away);

@@ -37,9 +37,9 @@ public sealed class SnapshotSpecs(ITestOutputHelper output)
     private readonly ChaosOptions _options = new();
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task F13_replica_that_was_away_should_be_filled_while_the_others_serve()
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(
             ClusterShape.Three with { Hocon = "predastore.raft-history.bytes-max = 0" }, _options, output);
         await chaos.RunAsync(async cluster =>

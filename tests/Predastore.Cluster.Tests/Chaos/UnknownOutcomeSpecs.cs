@@ -16,10 +16,9 @@ public sealed class UnknownOutcomeSpecs(ITestOutputHelper output)
     private static readonly TimeSpan Stall = TimeSpan.FromSeconds(40), Limit = TimeSpan.FromMinutes(2);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task New_key_with_an_unknown_outcome_should_be_reported_and_not_be_made_twice()
     {
-        ChaosOptions.RequireLong();
-
         // With a second disk, the node would go on with the copy of its metadata there, and answer in time.
         await ServerHosts.RunAsync(ClusterShape.One, output, async cluster =>
         {

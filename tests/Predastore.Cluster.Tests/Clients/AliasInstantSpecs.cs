@@ -2,7 +2,6 @@ using System.Globalization;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Metadata;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -16,7 +15,13 @@ public sealed class AliasInstantSpecs(SharedCluster shared)
     private static long Now => DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
     [Fact]
-    public async Task Bucket_that_is_written_second_should_never_be_ahead()
+    public Task Bucket_that_is_written_second_should_never_be_ahead() => CompareAsync(seconds: 4);
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public Task Bucket_that_is_written_second_should_not_be_ahead_for_a_minute() => CompareAsync(seconds: 60);
+
+    private async Task CompareAsync(int seconds)
     {
         AmazonS3Client one = shared.Cluster.Client(1), two = shared.Cluster.Client(2), three = shared.Cluster.Client(3);
         await one.PutBucketAsync(First);
@@ -26,7 +31,7 @@ public sealed class AliasInstantSpecs(SharedCluster shared)
         // Each second is first read while the writes go on.
         Dictionary<long, Task<(int, int)>> reads = [];
         long start = Now;
-        for (int counter = 1; reads.Count < (ChaosOptions.IsLong ? 60 : 4); counter++)
+        for (int counter = 1; reads.Count < seconds; counter++)
         {
             long second = Now;
             if (second > start && !reads.ContainsKey(second))

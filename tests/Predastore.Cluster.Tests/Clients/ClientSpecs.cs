@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -26,8 +25,6 @@ public sealed class ClientSpecs(SharedCluster cluster, ITestOutputHelper output)
     [InlineData("sdk-js", "node", "js_round.mjs", "cd \"$JS_PACKAGES/node_modules/@aws-sdk/lib-storage\" && node --version")]
     public async Task Client_should_do_its_ordinary_round(string client, string interpreter, string script, string probe)
     {
-        if (client == "s3cmd")
-            ChaosOptions.RequireTime();
         string folder = Directory.CreateTempSubdirectory("predastore-client-").FullName;
         try
         {

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
 
@@ -11,9 +10,9 @@ namespace Predastore.Cluster.Tests.Clients;
 public sealed class LargeFileSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Aws_cli_should_upload_45_GiB_with_its_default_settings()
     {
-        ChaosOptions.RequireLong();
         using var server = new OneServer();
         await server.StartAsync(server["data"]);
         string folder = Directory.CreateDirectory(server["client"]).FullName;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Migration;
@@ -33,8 +32,6 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
     [InlineData("traefik", "--configFile traefik.yml")]
     public async Task Clients_should_work_through_each_proxy_of_the_manual(string proxy, string arguments)
     {
-        if (proxy is "caddy" or "traefik")
-            ChaosOptions.RequireTime();
         await _server.StartAsync(_server["data"]);
         (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", Probe, proxy], _server[""], Variables(proxy));
         Skip.If(missing != 0, $"A proxy or client is missing; scripts/clients.sh fetches them: {why}");

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Clients;
@@ -7,9 +6,9 @@ namespace Predastore.Cluster.Tests.Clients;
 public sealed class ReplicationClientSpecs
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Aws_cli_should_set_rules_and_see_the_copies_arrive()
     {
-        ChaosOptions.RequireTime();
         using OneServer near = new(), far = new();
         Dictionary<string, string> variables = new(near.Variables)
         {

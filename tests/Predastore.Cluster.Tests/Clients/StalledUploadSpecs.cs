@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 
@@ -24,9 +23,9 @@ public sealed partial class StalledUploadSpecs(SharedCluster shared)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task F19_stalled_uploads_should_be_abandoned_hold_little_memory_and_leave_the_old_object()
     {
-        ChaosOptions.RequireTime();
         return StallAsync();
     }
 

@@ -13,6 +13,7 @@ public sealed class CompressedBackupSpecs : IDisposable
     public void Dispose() => _server.Dispose();
 
     [Fact]
+    [Trait("Tier", "Gate")]
     public async Task Repository_should_stay_compressed_and_restore_objects_and_disks()
     {
         (string disks, string repository) = (_server["disks/{1...3}"], _server["repository"]);

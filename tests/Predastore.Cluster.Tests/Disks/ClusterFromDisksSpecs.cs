@@ -6,7 +6,6 @@ using System.Text.RegularExpressions;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Xunit.Abstractions;
@@ -23,9 +22,9 @@ public sealed partial class ClusterFromDisksSpecs(ITestOutputHelper output)
     private readonly ObjectSet _objects = new(10, 100_000, isMixed: true);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Loaded_cluster_should_come_back_from_its_disks()
     {
-        ChaosOptions.RequireLong();
         return LoseAndRestoreAsync(ClusterShape.ThreeOfFile, changes: false);
     }
 

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
 using Xunit.Abstractions;
@@ -8,9 +7,9 @@ namespace Predastore.Cluster.Tests.Disks;
 public sealed class HotDiskSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Disks_should_be_swapped_renewed_and_added_without_loss()
     {
-        ChaosOptions.RequireLong();
         await DiskCluster.RunAsync(ClusterShape.ThreeOfFile with { DisksPerNode = 2 }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync(30);
@@ -46,9 +45,9 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Empty_disk_should_be_taken_when_it_is_mounted_and_its_bare_mount_point_should_not()
     {
-        ChaosOptions.RequireLong();
         DiskCluster.RequireMounts();
         await DiskCluster.RunAsync(DiskCluster.Shape(3) with { S3Settings = "copies_up_to_kib = 0" }, output, async cluster =>
         {
@@ -71,9 +70,9 @@ public sealed class HotDiskSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(false, "d1 does not respond")]
     [InlineData(true, "Disk 1 has failed: it has not opened yet")]
+    [Trait("Tier", "Long")]
     public async Task Node_should_start_without_a_disk_that_hangs_or_cannot_be_written(bool hasFile, string warning)
     {
-        ChaosOptions.RequireLong();
         await DiskCluster.RunAsync(new ClusterShape(1, 2, 2) { DisksPerNode = 4, HasFile = hasFile }, output, async cluster =>
         {
             ObjectSet objects = await cluster.StartFilledAsync();

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
@@ -11,9 +10,9 @@ public sealed class MetadataMountSpecs(ITestOutputHelper output)
     private const long DriveBytes = 1L << 30;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Node_should_serve_without_its_metadata_drive_and_fill_only_a_mounted_one()
     {
-        ChaosOptions.RequireLong();
         Skip.If(SmallDisk.WhyNot() is not null, "it needs the right to mount");
         using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile, output);
         cluster.Logs.ExpectDiskErrors();

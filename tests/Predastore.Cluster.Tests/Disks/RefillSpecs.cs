@@ -24,9 +24,9 @@ public sealed class RefillSpecs(ITestOutputHelper output)
     [InlineData(1 << 10)]
     [InlineData(12 << 10)]
     [InlineData(1 << 20)]
+    [Trait("Tier", "Long")]
     public Task Deleting_half_should_make_room_again_and_again(int size)
     {
-        ChaosOptions.RequireLong();
         return RefillAsync(size, diskBytes: 64 << 20, Rounds);
     }
 

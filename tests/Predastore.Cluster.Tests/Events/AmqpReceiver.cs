@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Http.Admin.Events;
 using RabbitMQ.Client;
 
@@ -48,8 +47,6 @@ internal sealed class AmqpReceiver : Receiver
 
     protected override async Task OpenAsync()
     {
-        ChaosOptions.RequireLong();
-
         // Erlang would start a name server that outlives the test.
         await _names.StartAsync(
             new ProcessStartInfo(BrokerProcess.Find("/usr/bin/epmd"), ["-d", "-address", "127.0.0.1", "-port", "14369"]),

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Events;

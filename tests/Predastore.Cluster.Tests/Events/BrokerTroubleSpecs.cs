@@ -3,7 +3,6 @@ using System.Net.NetworkInformation;
 using System.Text;
 using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Features.Events;
 using Predastore.Http.Admin.Events;
@@ -30,6 +29,7 @@ public sealed class BrokerTroubleSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _link.DisposeAsync();
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Alarm_of_RabbitMQ_should_cost_one_connection_and_no_copy()
     {
         await using var broker = (AmqpReceiver)await Receiver.StartAsync("amqp");
@@ -93,6 +93,7 @@ public sealed class BrokerTroubleSpecs : IAsyncLifetime
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Exchange_should_be_declared_only_if_it_is_missing_and_has_a_type()
     {
         await using Receiver broker = await Receiver.StartAsync("amqp");
@@ -111,9 +112,9 @@ public sealed class BrokerTroubleSpecs : IAsyncLifetime
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Kafka_with_too_few_replicas_should_be_named()
     {
-        ChaosOptions.RequireLong();
         await using var broker = (KafkaReceiver)await Receiver.StartAsync("kafka");
         broker.Refuse(Produce, NotEnoughReplicas, times: 1000);
         Assert.Contains("min.insync.replicas", await SendAsync(broker.Target, "a"));

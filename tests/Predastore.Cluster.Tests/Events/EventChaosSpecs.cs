@@ -23,9 +23,9 @@ public sealed class EventChaosSpecs(ITestOutputHelper output)
     private readonly ChaosOptions _options = new() { Writers = QuotaLoad.Clients };
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Events_quota_and_usage_should_be_exact_after_kills()
     {
-        ChaosOptions.RequireLong();
         await using Receiver webhook = await Receiver.StartAsync("webhook"), nats = await Receiver.StartAsync("nats"), kafka = await Receiver.StartAsync("kafka");
         Receiver[] receivers = [webhook, nats, kafka];
         using ChaosCluster chaos = await ChaosCluster.StartAsync(_options.Shape, _options, output);

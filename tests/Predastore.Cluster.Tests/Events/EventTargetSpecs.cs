@@ -8,11 +8,15 @@ namespace Predastore.Cluster.Tests.Events;
 [Collection(SharedCluster.Name)]
 public sealed class EventTargetSpecs(SharedCluster shared)
 {
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task RabbitMQ_should_get_what_was_written_while_it_failed()
+        => Target_should_get_what_was_written_while_it_failed("amqp");
+
     [SkippableTheory]
     [InlineData("webhook")]
     [InlineData("nats")]
     [InlineData("kafka")]
-    [InlineData("amqp")]
     public async Task Target_should_get_what_was_written_while_it_failed(string kind)
     {
         await using Receiver receiver = await Receiver.StartAsync(kind);

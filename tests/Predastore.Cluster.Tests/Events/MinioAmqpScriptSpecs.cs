@@ -13,6 +13,7 @@ public sealed class MinioAmqpScriptSpecs
     [SkippableTheory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Long")]
     public async Task Script_for_RabbitMQ_should_work_unchanged(bool isMinio)
     {
         using var store = new ScriptedStore();

@@ -10,7 +10,7 @@ using Predastore.Cluster.Tests.Harness;
 namespace Predastore.Cluster.Tests.Events;
 
 /// <summary>Setup scripts for MinIO's events, with the real mc and NATS. The run on MinIO checks the expectations.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MinioScriptSpecs
 {
     internal const string Put = "s3:ObjectCreated:Put photos/a";

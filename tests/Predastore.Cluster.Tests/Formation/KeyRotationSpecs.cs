@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -17,9 +16,9 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
     private string[] Schedule => ["backup", "schedule", "--data-dir", _hosts.Data(1)];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cluster_should_rotate_despite_an_interruption_and_take_back_a_rolled_back_host()
     {
-        ChaosOptions.RequireTime();
         Array.ForEach([1, 2, 3], Start);
         await _hosts.SettledAsync(1, nodes: 3);
         await RefusedAsync("--data-dir", "backup", "schedule", "--repository", _hosts.PathOf("backups"));
@@ -57,6 +56,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Gate")]
     public async Task Single_server_should_rotate_and_report_a_schedule_that_has_no_effect()
     {
         string[] disks = [_hosts.Data(1), _hosts.Data(2)], repository = ["--repository", _hosts.PathOf("backups")];

@@ -42,9 +42,10 @@ public sealed class LifecycleSpecs(ITestOutputHelper output) : IDisposable
     [InlineData("file", OlderPrograms.Last)]
     [InlineData("formed", OlderPrograms.LevelFour)]
     [InlineData("file", OlderPrograms.LevelFour)]
+    [Trait("Tier", "Long")]
     public async Task Cluster_of_an_older_release_should_outlive_its_hardware(string kind, string release)
     {
-        string old = OlderPrograms.RequireLong(release);
+        string old = OlderPrograms.Require(release);
         await MountAsync();
         (_rack.Disks[1], _rack.HasList) = ([1, 2], kind == "formed");
         if (kind == "file")

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
 using Xunit.Abstractions;
@@ -28,9 +27,9 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : HostsSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Dead_host_should_leave_by_itself_after_another_removal_was_cancelled()
     {
-        ChaosOptions.RequireLong();
         LedgerLoad load = await StartAsync();
         await BeginAsync("node", "remove", "--node", "4", "--timeout", "0");
         Assert.Contains("cancelled", await _hosts.AdminAsync(2, "node", "add", "--node", "4"));
@@ -44,9 +43,9 @@ public sealed class NodeRemovalSpecs(ITestOutputHelper output) : HostsSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Replica_should_move_off_a_host_that_stays_down()
     {
-        ChaosOptions.RequireLong();
         File.WriteAllText(_hosts.Variables["S3D_HOCON"] = _hosts.PathOf("conf"), "predastore.maintenance.move-replica-after=70s");
         LedgerLoad load = await StartAsync();
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Growing;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing.Disk;
@@ -47,9 +46,9 @@ public sealed class RecoverSpecs : HostsSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Last_host_should_admit_the_replacements_of_the_first_two()
     {
-        ChaosOptions.RequireLong();
         await FormAsync(1, 2, 3);
         await _hosts.AdminAsync(3, "backup", "--repository", _hosts.PathOf("backups"));
         string key = await _hosts.AdminAsync(3, "user", "add", "--name", "ann");
@@ -78,9 +77,9 @@ public sealed class RecoverSpecs : HostsSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Backup_should_become_a_separate_cluster_on_other_hosts()
     {
-        ChaosOptions.RequireLong();
         await FormAsync(1, 2);
         await _hosts.AdminAsync(1, "backup", "--out", _hosts.PathOf("backup"));
         string[] backup = ["--from", _hosts.PathOf("backup"), "--encryption-key-file", _hosts.Own(1, "master.key")];

@@ -41,9 +41,9 @@ public sealed class GrowingSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task One_disk_should_grow_to_three_hosts_and_to_five()
     {
-        ChaosOptions.RequireLong();
         await _server.StartAsync(_server["data"]);
         string user = await _server.AskAsync("admin", "user", "add", "--name", "ann", "--may-write", Workload.Bucket);
         var ann = new BasicAWSCredentials(Regex.Match(user, @"\b[A-Z0-9]{20}\b").Value, Regex.Match(user, @"[\w+/]{40}").Value);
@@ -64,9 +64,9 @@ public sealed class GrowingSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Machine_with_two_disks_should_get_a_second_one_and_a_voter()
     {
-        ChaosOptions.RequireLong();
         await _server.StartAsync(_server["d{1...2}"]);
         await ServeAndGrowAsync(_server["d{1...2}"], "--host", _hosts.Address(2), "--voter", _hosts.Address(3));
 

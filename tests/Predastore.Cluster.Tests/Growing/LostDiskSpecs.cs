@@ -21,9 +21,9 @@ public sealed class LostDiskSpecs : OneServerSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Server_should_lose_nothing_with_any_two_disks()
     {
-        ChaosOptions.RequireLong();
         await StartServerAsync();
         foreach ((int one, int other) in Pairs)
         {
@@ -36,9 +36,9 @@ public sealed class LostDiskSpecs : OneServerSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Server_should_go_on_without_its_first_disk_and_not_trust_it_afterwards()
     {
-        ChaosOptions.RequireLong();
         await StartServerAsync();
         await _load.DuringAsync(async () =>
         {
@@ -56,9 +56,9 @@ public sealed class LostDiskSpecs : OneServerSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Host_of_setup_should_lose_nothing_with_its_system_disk_or_any_two_others()
     {
-        ChaosOptions.RequireLong();
         ServerHosts hosts = _server.Hosts;
         var folder = new SetupFolder(hosts);
         await folder.MakeAsync(

@@ -28,9 +28,9 @@ public sealed class HardwareSweepSpecs(ITestOutputHelper output) : FolderSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Every_drive_fault_on_every_kind_of_disk_should_be_survived()
     {
-        ChaosOptions.RequireLong();
         await SweepAsync([.. (await CasesAsync()).OrderBy(test => RandomFor(test).Next())]);
     }
 

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Hardware;
@@ -12,6 +11,7 @@ public sealed class MetadataDriveSpecs : IDisposable
     private Drives? _drives;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Host_with_a_hung_drive_should_postpone_its_restart()
     {
         Drives drives = await FormAsync();
@@ -29,6 +29,7 @@ public sealed class MetadataDriveSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Host_without_a_working_drive_should_keep_serving()
     {
         Drives drives = await FormAsync();
@@ -49,7 +50,6 @@ public sealed class MetadataDriveSpecs : IDisposable
 
     private async Task<Drives> FormAsync()
     {
-        ChaosOptions.RequireLong();
         _drives = new Drives(Directory.CreateDirectory(_hosts.PathOf("drives")).FullName, "ext4", 2);
         string? why = await _drives.MountAsync();
         Skip.If(why is not null, $"It needs root, loop devices and e2fsprogs: {why}");

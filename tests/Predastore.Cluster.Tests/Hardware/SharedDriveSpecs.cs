@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 
@@ -8,9 +7,9 @@ namespace Predastore.Cluster.Tests.Hardware;
 public sealed class SharedDriveSpecs
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Errors_of_the_replica_should_make_the_idle_data_disk_of_its_drive_fail()
     {
-        ChaosOptions.RequireTime();
         using var hosts = new ServerHosts();
         using var drives = new Drives(Directory.CreateDirectory(hosts.PathOf("drives")).FullName, "ext4", 1);
         string? why = await drives.MountAsync();

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
@@ -14,9 +13,9 @@ public sealed class SleepingDriveSpecs
     private static readonly int[] All = [1, 2, 3, 4], Stores = [1, 4];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Monitored_idle_stores_should_leave_their_drives_alone_for_ten_minutes()
     {
-        ChaosOptions.RequireLong();
         using var hosts = new ServerHosts();
         using var drives = new Drives(Directory.CreateDirectory(hosts.PathOf("drives")).FullName, "ext4", 6);
         string? why = await drives.MountAsync();
@@ -77,7 +76,7 @@ public sealed class SleepingDriveSpecs
         using AmazonS3Client s3 = hosts.Client(host);
         for (int key = 0; key < 4; key++)
         {
-            using var body = new MemoryStream(RandomNumberGenerator.GetBytes(key * 100_000));
+            using var body = new MemoryStream(Noise.Next(key * 100_000));
             await s3.PutObjectAsync(new() { BucketName = Workload.Bucket, Key = $"{key}", InputStream = body });
         }
 

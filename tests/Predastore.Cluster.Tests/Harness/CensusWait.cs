@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Predastore.Actors.Maintenance;
 using Predastore.Host.Config;
 using Predastore.Http.Admin.Census;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -20,6 +21,7 @@ public static class CensusWait
     public static async Task<TimeSpan> WaitExactAsync(
         this ServerHosts cluster, TimeSpan limit, Func<CensusResult, bool>? more = null)
     {
+        limit = WaitLimit.Of(limit);
         long started = Stopwatch.GetTimestamp();
         CensusResult? census = null;
         while (true)

@@ -1,3 +1,5 @@
+using Predastore.Testing;
+
 namespace Predastore.Cluster.Tests.Harness;
 
 /// <summary>The cluster file of a shape.</summary>

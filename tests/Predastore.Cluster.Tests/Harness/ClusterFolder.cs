@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using Amazon.Runtime;
 using Amazon.S3;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -10,7 +11,7 @@ internal sealed class OneServer : IDisposable
 {
     public const string User = "root-user", Password = "root-password";
 
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan Limit = WaitLimit.Seconds(90);
 
     private int _starts;
 

@@ -17,7 +17,7 @@ public sealed class S3dProcess : IDisposable
     internal static readonly string Program =
         Environment.GetEnvironmentVariable("S3D_PROGRAM") is { Length: > 0 } program ? program : Path.Combine(AppContext.BaseDirectory, "s3d.dll");
 
-    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ExitTimeout = WaitLimit.Seconds(60);
 
     // Killed if the test host ends without disposing: an orphan would keep ports and folders of later runs.
     private static readonly HashSet<S3dProcess> Running = [];

@@ -1,6 +1,7 @@
 using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Host.Config;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 

@@ -14,6 +14,7 @@ internal static class Wait
 
     public static Task UntilAsync(Func<Task<bool>> condition, TimeSpan limit, string what)
     {
+        limit = WaitLimit.Of(limit);
         long started = Stopwatch.GetTimestamp();
         return Poll.UntilAsync(HoldsAsync, limit, what, Interval);
 

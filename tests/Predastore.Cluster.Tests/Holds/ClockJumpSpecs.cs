@@ -1,5 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
-
 namespace Predastore.Cluster.Tests.Holds;
 
 /// <summary>All clocks of a store jump together, so no node can tell by comparing them.</summary>
@@ -9,9 +7,9 @@ public sealed class ClockJumpSpecs
     public Task Server_should_expire_nothing_after_a_jump_until_the_clock_is_accepted() => JumpAsync(1);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Cluster_should_expire_nothing_after_a_jump_until_the_clock_is_accepted()
     {
-        ChaosOptions.RequireTime();
         return JumpAsync(3);
     }
 

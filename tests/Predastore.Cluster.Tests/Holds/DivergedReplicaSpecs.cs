@@ -3,7 +3,6 @@ using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Actors.Raft.Bootstrap;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Sites;
 using Predastore.Http.Admin;
@@ -67,9 +66,9 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Diverged_leader_should_hand_over_and_be_replaced()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await cluster[3].TerminateAsync();
@@ -108,9 +107,9 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Command_that_no_replica_can_apply_should_replace_none()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             cluster.Logs.Expect(Unparsable);

@@ -1,7 +1,6 @@
 using Amazon.S3;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Storage;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
@@ -37,9 +36,9 @@ public sealed class FailingCommandSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cluster_should_recover_all_changes_before_a_command_that_fails_in_every_source()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await FailAsync(cluster, keepsCopies: false);

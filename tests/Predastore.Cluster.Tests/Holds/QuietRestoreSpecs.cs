@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.Holds;
@@ -15,16 +14,16 @@ public sealed class QuietRestoreSpecs
     public Task Server_should_survive_the_restore_of_the_wrong_backup() => RestoreTwiceAsync(1);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Cluster_should_refuse_older_metadata_and_keep_the_newer_objects()
     {
-        ChaosOptions.RequireTime();
         return RollBackAsync(3);
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Cluster_should_survive_the_restore_of_the_wrong_backup()
     {
-        ChaosOptions.RequireTime();
         return RestoreTwiceAsync(3);
     }
 

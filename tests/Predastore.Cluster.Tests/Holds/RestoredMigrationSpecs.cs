@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 
@@ -14,9 +13,9 @@ public sealed class RestoredMigrationSpecs
     public Task Restored_server_should_not_follow_an_emptied_source() => RunAsync(1);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Restored_cluster_should_not_follow_an_emptied_source()
     {
-        ChaosOptions.RequireTime();
         return RunAsync(3);
     }
 

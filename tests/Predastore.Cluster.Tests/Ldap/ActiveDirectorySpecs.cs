@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using Amazon.Runtime;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
@@ -19,9 +18,9 @@ public sealed class ActiveDirectorySpecs : IDisposable
     private Process? _samba;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Member_of_a_nested_group_should_have_access_until_the_domain_withdraws_it()
     {
-        ChaosOptions.RequireLong();
         await StartAsync();
         await SambaAsync(AddAnn, "group add Staff", "group add Team", "group addmembers Staff Team", "group addmembers Team ann");
         await _server.TypeAsync($"admin policy grant --group ldap:cn=staff,cn=users,{Domain} --may-write {LdapClient.Bucket}");

@@ -48,9 +48,9 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Backup_should_have_all_that_was_acknowledged_although_a_node_is_down_and_objects_are_deleted()
     {
-        ChaosOptions.RequireLong();
         ClusterShape shape = new ChaosOptions().Shape with { HasFile = true };
         using ServerHosts cluster = await ServerHosts.StartAsync(shape, output), empty = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(() => empty.RunAsync(async () =>
@@ -93,9 +93,9 @@ public sealed class BackupSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Three_nodes_should_be_repaired_and_restored_onto_their_damaged_disks()
     {
-        ChaosOptions.RequireLong();
         ClusterShape shape = ClusterShape.ThreeOfFile with { MoreToml = "[backup]\nrepository = 'auto'\nevery = '1m'\nkeep_last = 1" };
         await ServerHosts.RunAsync(shape, output, async cluster =>
         {

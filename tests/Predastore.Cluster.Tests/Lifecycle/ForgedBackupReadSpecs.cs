@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text.Json;
 using Amazon.S3;
 using Google.Protobuf;
@@ -9,6 +8,7 @@ using Predastore.Cluster.Tests.Harness;
 using Predastore.Host.Client;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Lifecycle;
@@ -24,7 +24,7 @@ public sealed class ForgedBackupReadSpecs(ITestOutputHelper output)
         {
             AmazonS3Client s3 = cluster.Client();
             await s3.PutBucketAsync("data");
-            using var body = new MemoryStream(RandomNumberGenerator.GetBytes(300_000));
+            using var body = new MemoryStream(Noise.Next(300_000));
             await s3.PutObjectAsync(new() { BucketName = "data", Key = "key", InputStream = body });
             using HttpResponseMessage metadata = await SendAsync(BackupActions.Metadata, []);
             using var rows = new SnapshotFile(new MemoryStream(await metadata.Content.ReadAsByteArrayAsync()));

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Lifecycle;
@@ -59,8 +60,7 @@ public sealed class OrderlyStopSpecs(ITestOutputHelper output) : ClusterSpecs(ou
         AmazonS3Client one = Cluster.Client(1), two = Cluster.Client(2);
         await two.PutBucketAsync(Bucket);
         var wire = new TlsWire(Cluster.Files.CaFile);
-        byte[] body = new byte[bytes];
-        Random.Shared.NextBytes(body);
+        byte[] body = Noise.Next(bytes);
 
         // One at the gate that stops, one at another gate: that has a shard on the node that stops.
         var uploads = new List<Stream>();

@@ -12,9 +12,9 @@ namespace Predastore.Cluster.Tests.Lifecycle;
 public sealed class RecoverySpecs(ITestOutputHelper output)
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Objects_should_survive_another_master_key_and_the_loss_of_most_metadata()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.ThreeOfFile, output, async cluster =>
         {
             Administrator admin = cluster.Admin;
@@ -40,9 +40,9 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Serving_majority_should_follow_a_node_that_was_recovered_while_it_was_off()
     {
-        ChaosOptions.RequireLong();
         using ServerHosts cluster = await ServerHosts.StartAsync(ClusterShape.ThreeOfFile, output);
         Administrator admin = cluster.Admin;
         await cluster.RunAsync(async () =>

@@ -23,9 +23,10 @@ public sealed partial class YearsSpecs(ITestOutputHelper output)
     private ClusterFolder Files => _cluster.Files;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task No_request_should_fail_while_everything_is_exchanged()
     {
-        string old = OlderPrograms.RequireLong(OlderPrograms.Last);
+        string old = OlderPrograms.Require(OlderPrograms.Last);
         var shape = new ClusterShape(5, 2, 1) { Program = old, HasFile = true, Hocon = "predastore.maintenance.orphan-interval = 30s" };
         using ServerHosts cluster = _cluster = await ServerHosts.CreateAsync(shape, output);
         await cluster.RunAsync(async () =>

@@ -52,9 +52,9 @@ public sealed class LinkFaultSpecs(ITestOutputHelper output)
     [InlineData(5, false, new[] { 1, 0 })]
     [InlineData(5, true, new[] { 0, 1 })]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Every_fault_should_cost_the_other_hosts_at_most_ten_seconds_once(int count, bool overQuic, int[] victims)
     {
-        ChaosOptions.RequireLong();
         Skip.If(overQuic && !QuicSupport.IsSupported, "the native library libmsquic is not on this machine");
         await using BridgedHosts bridge = await BridgedHosts.MakeAsync();
         ServerHosts hosts = await FormAsync(bridge, count, disks: 1, overQuic);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Links;
 

@@ -40,12 +40,14 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [InlineData("mute", true)]
     [InlineData("deaf", false)]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Partitioned_node_should_stop_nobody_and_rejoin(string how, bool leader)
         => RunAsync(leader, TermsMax, (chaos, links, victim) => PartitionAsync(chaos, links, victim, how, leader));
 
     [SkippableTheory]
     [InlineData("isolated", true)]
     [InlineData("deaf", false)]
+    [Trait("Tier", "Long")]
     public Task Partitioned_node_should_rejoin_over_quic(string how, bool leader)
         => RunAsync(QuicOnly.Of(ClusterShape.Three), leader, TermsMax, async (chaos, links, victim) =>
         {
@@ -60,6 +62,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [InlineData(true)]
     [InlineData(false)]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Two_that_see_only_the_third_should_go_on_with_it(bool leaderBetween)
     {
         await RunAsync(leader: true, TermsMax, async (chaos, links, first) =>
@@ -86,6 +89,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
     [InlineData(true)]
     [InlineData(false)]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Flapping_links_should_stop_nobody(bool leader)
     {
         // Who leads when the links fail anew may be the one that is cut off again; another one never gets further than asking.
@@ -114,6 +118,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Slow_and_lossy_node_should_slow_the_others_little() => RunAsync(ClusterShape.Five, leader: false, TermsMax, async (chaos, links, victim) =>
     {
         AmazonS3Client[] gates = [.. chaos.Nodes.Nodes.Where(node => node != victim).Select(node => chaos.Nodes.Client(node))];
@@ -137,6 +142,7 @@ public sealed class LinkSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Leader_behind_slow_links_should_hand_over() => RunAsync(leader: true, TermsMax, async (chaos, links, victim) =>
     {
         var slow = new Link(DelayMs: 50);
@@ -169,7 +175,6 @@ public sealed class LinkSpecs(ITestOutputHelper output)
 
     private async Task RunAsync(ClusterShape shape, bool leader, ulong termsMax, Func<ChaosCluster, LinkTable, int, Task<string>> body)
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos =
             await ChaosCluster.StartCollectingAsync(shape with { Relayed = true }, _options, output);
         await chaos.Nodes.RunAsync(async () =>

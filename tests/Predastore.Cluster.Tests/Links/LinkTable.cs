@@ -1,3 +1,5 @@
+using Predastore.Testing;
+
 namespace Predastore.Cluster.Tests.Links;
 
 /// <summary>How bytes travel from one node to another now. Each direction is a link of its own; all are healthy at first. Thread-safe.</summary>
@@ -87,7 +89,7 @@ public readonly record struct Link(bool Cut = false, int DelayMs = 0, int LossPe
 
     public static Link Dead => new(Cut: true);
 
-    public bool Loses() => LossPercent > 0 && Random.Shared.Next(100) < LossPercent;
+    public bool Loses() => LossPercent > 0 && Noise.Below(100) < LossPercent;
 
     public TimeSpan StreamDelay() => TimeSpan.FromMilliseconds(DelayMs + (Loses() ? RetransmissionMs : 0));
 }

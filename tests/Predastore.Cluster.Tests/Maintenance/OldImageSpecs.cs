@@ -1,10 +1,10 @@
 using System.Net;
-using System.Security.Cryptography;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit.Abstractions;
 
@@ -27,9 +27,9 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
     private readonly Dictionary<string, string?> _expected = [];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Old_disk_should_serve_nothing_stale_and_be_healed_and_an_old_replica_be_refused()
     {
-        ChaosOptions.RequireLong();
         using ChaosCluster chaos = await ChaosCluster.StartAsync(
             ClusterShape.Three with { Hocon = "predastore.count-interval = 1s" }, _options, output);
         ServerHosts cluster = chaos.Nodes;
@@ -91,7 +91,7 @@ public sealed class OldImageSpecs(ITestOutputHelper output)
 
     private async Task PutAsync(AmazonS3Client s3, int number)
     {
-        byte[] body = RandomNumberGenerator.GetBytes(20_000 + (number * 7000));
+        byte[] body = Noise.Next(20_000 + (number * 7000));
         await s3.PutObjectAsync(new PutObjectRequest { BucketName = Bucket, Key = $"{number}", InputStream = new MemoryStream(body) });
         _expected[$"{number}"] = Content.Name(body);
     }

@@ -1,5 +1,4 @@
 using System.Net;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin;
 using Xunit.Abstractions;
@@ -27,9 +26,9 @@ public sealed class SeveralDisksSpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Shards_should_go_back_to_a_host_that_was_lost_and_replaced()
     {
-        ChaosOptions.RequireLong();
         // Two copies never crowd a host.
         await ServerHosts.RunAsync(Shape with { S3Settings = "copies_up_to_kib = 0", Hocon = "predastore.maintenance.relocate-after = 5s" }, output, async cluster =>
         {

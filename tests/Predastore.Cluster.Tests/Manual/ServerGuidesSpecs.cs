@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Manual;

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Manual;
 

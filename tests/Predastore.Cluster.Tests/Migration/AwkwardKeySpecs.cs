@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin.Migration;
 using Xunit.Abstractions;
@@ -30,17 +29,17 @@ public sealed class AwkwardKeySpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Migration_from_minio_should_match_the_record_of_the_writer()
     {
-        ChaosOptions.RequireTime();
         using OtherStore source = await OtherStore.MinioAsync();
         await MigrateAsync(source, hasVersions: true);
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Migration_from_garage_should_match_the_record_of_the_writer()
     {
-        ChaosOptions.RequireTime();
         using OtherStore source = await OtherStore.GarageAsync();
         await MigrateAsync(source, hasVersions: false);
     }

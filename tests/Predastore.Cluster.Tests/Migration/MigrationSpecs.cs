@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin.Migration;
@@ -22,9 +21,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     private static readonly int Few = Math.Min(Versions, 10_000);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task History_should_migrate_completely_through_kills()
     {
-        ChaosOptions.RequireLong();
         string? kept = Environment.GetEnvironmentVariable("MOVE_MINIO_FOLDER") is { Length: > 0 } folder
             ? Directory.CreateDirectory(Path.Combine(folder, $"{Versions}")).FullName
             : null;
@@ -81,9 +80,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cutover_before_any_copy_should_fail_no_request_and_write_nothing_to_the_source()
     {
-        ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync();
         await using StoreProxy proxy = await StoreProxy.StartAsync(minio);
         using AmazonS3Client old = minio.Client();
@@ -123,9 +122,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Restic_repository_should_be_intact_after_a_migration_during_a_backup()
     {
-        ChaosOptions.RequireLong();
         string restic = OtherStore.Program("restic");
         using OtherStore minio = await OtherStore.MinioAsync();
         await InClusterAsync(async (cluster, move) =>
@@ -166,9 +165,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Encrypted_versions_should_keep_their_etags_and_come_with_the_key_of_their_client()
     {
-        ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync(tls: true);
         using AmazonS3Client old = minio.Client();
         string key = Convert.ToBase64String(new byte[32]), wrong = Convert.ToBase64String([1, .. new byte[31]]);
@@ -210,9 +209,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Garage_should_give_its_objects_as_null_versions()
     {
-        ChaosOptions.RequireLong();
         using OtherStore garage = await OtherStore.GarageAsync();
         using AmazonS3Client old = garage.Client();
         await SourceObjects.PlainAsync(old, "plain");
@@ -234,9 +233,9 @@ public sealed class MigrationSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Another_predastore_should_give_its_history_and_settings()
     {
-        ChaosOptions.RequireLong();
         using var server = new OneServer();
         await server.StartAsync(server["data"]);
         using AmazonS3Client old = server.Client();

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Microsoft.AspNetCore.Http;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Http.Admin.Migration;
 using Xunit.Abstractions;
@@ -17,6 +16,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     private const string Bucket = "history";
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Unusable_store_should_be_named_and_cause_no_404() => RunAsync(200, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
@@ -74,6 +74,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Wrong_size_should_block_the_migration_until_repaired() => RunAsync(100, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
@@ -95,6 +96,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Changes_during_the_scan_should_all_be_migrated() => RunAsync(2500, async (cluster, move, proxy, minio) =>
     {
         using AmazonS3Client old = minio.Client();
@@ -128,6 +130,7 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Start_should_harm_no_bucket_and_the_report_should_be_whole() => RunAsync(10, async (cluster, move, _, minio) =>
     {
         using AmazonS3Client old = minio.Client();
@@ -160,7 +163,6 @@ public sealed class MigrationTroubleSpecs(ITestOutputHelper output)
 
     private async Task RunAsync(int versions, Func<ServerHosts, MigrationAdministrator, StoreProxy, OtherStore, Task> test)
     {
-        ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync();
         await using StoreProxy proxy = await StoreProxy.StartAsync(minio);
         using (AmazonS3Client old = minio.Client())

@@ -1,6 +1,5 @@
 using System.Text;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Takeover;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
@@ -15,9 +14,9 @@ public sealed class OnlineReclaimSpecs
     private static readonly string[] Kinds = ["history", "large", "vault"];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Migration_that_does_not_fit_should_say_so_leave_room_and_end_after_the_consent()
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { DriveMiB = 200 });
         await lab.WithMinioAsync(async (minio, old) =>
         {
@@ -68,8 +67,6 @@ public sealed class OnlineReclaimSpecs
     [InlineData("minio-2024")]
     public async Task Older_release_should_be_refused(string release)
     {
-        if (release != MinioLayout.Of2023)
-            ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release });
         await lab.WithMinioAsync(async (minio, old) =>
         {
@@ -82,9 +79,9 @@ public sealed class OnlineReclaimSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Late_overwrite_with_an_earlier_time_should_be_kept()
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout());
         await lab.WithMinioAsync(async (minio, old) =>
         {
@@ -102,9 +99,9 @@ public sealed class OnlineReclaimSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Consent_should_not_extend_to_another_MinIO()
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout());
         using OtherStore other = await OtherStore.MinioAsync();
         await other.CreateBucketAsync("vault");

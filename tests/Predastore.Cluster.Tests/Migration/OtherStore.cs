@@ -6,6 +6,7 @@ using Amazon.Runtime;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Clients;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Cluster.Tests.Migration;

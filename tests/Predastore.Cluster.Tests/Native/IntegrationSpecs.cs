@@ -65,6 +65,7 @@ public sealed class IntegrationSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Object_with_a_key_of_vault_should_be_readable_after_a_restart()
     {
         using RealVault vault = await RealVault.StartAsync();

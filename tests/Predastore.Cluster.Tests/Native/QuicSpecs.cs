@@ -43,7 +43,7 @@ public sealed class QuicSpecs(ITestOutputHelper output)
     [SkippableFact]
     public async Task Host_without_the_library_should_reject_shared_settings_that_require_quic()
     {
-        Skip.If(QuicSupport.IsSupported, "it needs a machine without the native library libmsquic");
+        Skip.If(QuicSupport.IsSupported, "the native library libmsquic is on this machine");
         using var server = new OneServer();
         await server.StartAsync(server["data"]);
         await server.Process.TerminateAsync();

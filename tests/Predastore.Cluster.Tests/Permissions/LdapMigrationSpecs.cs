@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
 using Predastore.Cluster.Tests.Migration;
@@ -36,9 +35,9 @@ public sealed partial class LdapMigrationSpecs(ITestOutputHelper output) : IDisp
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Script_archive_and_volume_should_keep_the_access_of_directory_users()
     {
-        ChaosOptions.RequireTime();
         Caller old = await StartMinioAsync();
         using OneServer scripted = Create(), imported = Create();
         await scripted.StartAsync(scripted["data"]);

@@ -27,10 +27,43 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
     private int Rounds => !ChaosOptions.IsLong ? BuildRounds
         : Environment.GetEnvironmentVariable("CHAOS_ROUNDS") is null ? LongRounds : _options.Rounds;
 
+    [SkippableFact]
+    [Trait("Tier", "Gate")]
+    public Task Acknowledged_writes_should_survive_power_cuts() => CutAsync(isFormed: true);
+
+    [SkippableFact]
+    public Task Nodes_of_a_cluster_file_should_survive_power_cuts() => CutAsync(isFormed: false);
+
     [SkippableTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Acknowledged_writes_should_survive_power_cuts(bool isFormed)
+    [InlineData("/segments", null)]
+    [InlineData("/db", null)]
+    [InlineData(null, ".segment")]
+    [InlineData(null, "/db/")]
+    [Trait("Tier", "Long")]
+    public async Task Missing_sync_should_be_noticed(string? directory, string? file)
+    {
+        using PowerTools? tools = PowerTools.TryCreate(out string why);
+        Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
+        ChaosOptions options = _options with { Writers = 2 };
+        using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools, directory, file), options, output);
+        chaos.Nodes.Logs.Expect("Exception");
+        string? noticed = null;
+        try
+        {
+            await RoundAsync(chaos, tools, 1, () => Wait.UntilAsync(
+                () => chaos.Workload.Acked >= AckedToNotice, Patience, "enough acknowledged writes"));
+        }
+        catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException or TimeoutException or Amazon.Runtime.AmazonServiceException)
+        {
+            noticed = e.Message;
+        }
+
+        Assert.InRange(chaos.Workload.Acked, AckedToNotice, long.MaxValue);
+        Assert.True(noticed is not null, "nothing was lost although syncs did nothing");
+        output.WriteLine(noticed);
+    }
+
+    private async Task CutAsync(bool isFormed)
     {
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
@@ -56,35 +89,6 @@ public sealed class PowerLossSpecs(ITestOutputHelper output)
             chaos.Say($"power: {Rounds} rounds in {rounds.TotalSeconds:0} s, {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong; "
                 + $"cut {all.Bytes:N0} bytes of {all.Files:N0} files and {all.Names:N0} names; census exact after {exact.TotalSeconds:0} s, empty after {empty.TotalSeconds:0} s more");
         });
-    }
-
-    [SkippableTheory]
-    [InlineData("/segments", null)]
-    [InlineData("/db", null)]
-    [InlineData(null, ".segment")]
-    [InlineData(null, "/db/")]
-    public async Task Missing_sync_should_be_noticed(string? directory, string? file)
-    {
-        ChaosOptions.RequireLong();
-        using PowerTools? tools = PowerTools.TryCreate(out string why);
-        Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
-        ChaosOptions options = _options with { Writers = 2 };
-        using ChaosCluster chaos = await ChaosCluster.StartAsync(ShapeOf(tools, directory, file), options, output);
-        chaos.Nodes.Logs.Expect("Exception");
-        string? noticed = null;
-        try
-        {
-            await RoundAsync(chaos, tools, 1, () => Wait.UntilAsync(
-                () => chaos.Workload.Acked >= AckedToNotice, Patience, "enough acknowledged writes"));
-        }
-        catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException or TimeoutException or Amazon.Runtime.AmazonServiceException)
-        {
-            noticed = e.Message;
-        }
-
-        Assert.InRange(chaos.Workload.Acked, AckedToNotice, long.MaxValue);
-        Assert.True(noticed is not null, "nothing was lost although syncs did nothing");
-        output.WriteLine(noticed);
     }
 
     private ClusterShape ShapeOf(PowerTools tools, string? ignoreDirectory = null, string? ignoreFile = null) =>

@@ -22,6 +22,7 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
 
     // Both pairs of clusters stay up and take turns, in the order A B B A A B B A. Both get half the top rate of the baseline.
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public Task Lag_should_be_at_most_a_fifth_above_that_of_the_baseline()
     {
         const int Rounds = 8;
@@ -52,6 +53,7 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Load_of_half_the_top_rate_should_arrive_in_full() => TwoSites.RunAsync(output, async sites =>
     {
         var meter = new LagMeter(sites);
@@ -63,6 +65,7 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Puts_should_keep_their_rate_while_the_target_is_away() => TwoSites.RunAsync(output, async sites =>
     {
         // The rate of a cluster dips for seconds at a time. Rounds must be much shorter, or a dip counts against one bucket.
@@ -89,6 +92,7 @@ public sealed class ReplicationSpeedSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Overwrites_should_leave_one_waiting_version_for_each_key() => TwoSites.RunAsync(output, async sites =>
     {
         (int writes, int keys) = (TestVariables.Number("SITES_WRITES", 10_000), TestVariables.Number("SITES_KEYS", 1000));

@@ -19,6 +19,7 @@ public sealed class ReplicationTroubleSpecs(ITestOutputHelper output)
     private readonly int _seed = new ChaosOptions().Seed;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Verify_should_find_each_planted_difference_and_no_other() => TwoSites.RunAsync(output, async sites =>
     {
         (Site here, Site there) = (sites.Here, sites.There);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
@@ -24,9 +23,9 @@ public sealed class S3TargetKillSpecs(ITestOutputHelper output)
     private static readonly string[] Buckets = ["history", "plain", "videos", "vault"];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Minio_and_garage_should_get_the_same_objects_through_kills()
     {
-        ChaosOptions.RequireLong();
         using OtherStore minio = await OtherStore.MinioAsync(isolated: true);
         using OtherStore garage = await OtherStore.GarageAsync(isolated: true);
         using AmazonS3Client versioned = minio.Client(), current = garage.Client();

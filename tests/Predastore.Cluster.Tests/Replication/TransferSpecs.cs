@@ -1,9 +1,9 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
+using Predastore.Testing;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Replication;
@@ -61,7 +61,7 @@ public sealed partial class TransferSpecs(ITestOutputHelper output)
         await site.BucketAsync(bucket);
         await SourceObjects.EachAsync(Enumerable.Range(0, TotalBytes / size), async number =>
         {
-            using var incompressible = new MemoryStream(RandomNumberGenerator.GetBytes(size));
+            using var incompressible = new MemoryStream(Noise.Next(size));
             await site.S3.PutObjectAsync(new() { BucketName = bucket, Key = $"{number}", InputStream = incompressible });
             if (number % 5 == 0)
                 await site.S3.WriteAsync(bucket, $"{number} inline", "text");

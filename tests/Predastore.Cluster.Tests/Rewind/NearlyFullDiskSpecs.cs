@@ -17,20 +17,11 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
     private const string Undelete = $"admin rewind restore --bucket {Wiped} --deleted --yes";
 
     [SkippableFact]
-    public Task Deleted_bucket_should_come_back_whole_however_full_the_disk_is()
-        => Task.WhenAll(((int[])[50, 85, 93]).Select(percent => WithFilledAsync(percent, async (server, s3, objects) =>
-        {
-            await WipeAsync(s3, objects);
-            await s3.DeleteBucketAsync(Wiped);
+    public Task Deleted_bucket_should_come_back_whole_however_full_the_disk_is() => UndeleteAfterAsync(seconds: 11);
 
-            // The leader looks at a nearly full disk every five seconds.
-            TimeSpan watched = TimeSpan.FromSeconds(ChaosOptions.IsLong ? 60 : 11);
-            using var second = new PeriodicTimer(TimeSpan.FromSeconds(1));
-            for (var clock = Stopwatch.StartNew(); clock.Elapsed < watched; await second.WaitForNextTickAsync())
-                Assert.DoesNotContain("evicted", await server.TypeAsync("admin rewind status"));
-            await server.TypeAsync(Undelete);
-            Assert.Equal(objects, await ReadAllAsync(s3));
-        })));
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task Deleted_bucket_should_come_back_whole_after_a_minute() => UndeleteAfterAsync(seconds: 60);
 
     [SkippableFact]
     public Task Uploads_after_a_deletion_should_succeed_and_evict_only_part_of_it()
@@ -98,6 +89,21 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
         output.WriteLine($"{restored} of 60 objects came back");
         Assert.InRange(restored, 10, 50);
     });
+
+    private Task UndeleteAfterAsync(int seconds)
+        => Task.WhenAll(((int[])[50, 85, 93]).Select(percent => WithFilledAsync(percent, async (server, s3, objects) =>
+        {
+            await WipeAsync(s3, objects);
+            await s3.DeleteBucketAsync(Wiped);
+
+            // The leader looks at a nearly full disk every five seconds.
+            TimeSpan watched = TimeSpan.FromSeconds(seconds);
+            using var second = new PeriodicTimer(TimeSpan.FromSeconds(1));
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < watched; await second.WaitForNextTickAsync())
+                Assert.DoesNotContain("evicted", await server.TypeAsync("admin rewind status"));
+            await server.TypeAsync(Undelete);
+            Assert.Equal(objects, await ReadAllAsync(s3));
+        })));
 
     private static Task<PutObjectResponse> PutAsync(AmazonS3Client s3, string bucket, int key, int bytes) => s3.PutObjectAsync(
         new() { BucketName = bucket, Key = $"{key}", InputStream = new MemoryStream(Content.Of(1, key, bytes)) });

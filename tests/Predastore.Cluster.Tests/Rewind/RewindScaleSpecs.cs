@@ -12,17 +12,17 @@ public sealed class RewindScaleSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Hundred_thousand_objects_should_be_restored_and_cloned()
     {
-        ChaosOptions.RequireLong();
         return new RewindRestoreSpecs(output).RunAsync(100_000);
     }
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Six_gibibytes_should_be_renamed()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             await new Events.ClusterAdmin(cluster).FinishUpgradeAsync();

@@ -14,32 +14,14 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
     private const string Bucket = "photos";
     private const int ShardBytes = 1 << 20, DiskShards = 192;
 
-    // The long tier overwrites five times the capacity of three nodes.
     [SkippableFact]
-    public async Task Overwrites_should_not_fill_disks_with_70_percent_live_data_and_leave_nothing_after_the_window()
-    {
-        DiskCluster.RequireMounts();
-        ClusterShape shape = ChaosOptions.IsLong ? ClusterShape.Three : DiskCluster.Shape(1);
-        await ServerHosts.RunAsync(shape with { NodeDiskBytes = DiskShards * ShardBytes }, output, async cluster =>
-        {
-            AmazonS3Client s3 = cluster.OnceClient();
-            await s3.PutBucketAsync(Bucket);
-            int objects = DiskShards * 7 / 10;
-            for (int key = 0; key < objects; key++)
-                await PutAsync(s3, key, shape.Data);
+    public Task Overwrites_should_not_fill_disks_with_70_percent_live_data_and_leave_nothing_after_the_window()
+        => OverwriteAsync(DiskCluster.Shape(1), capacities: 0.55);
 
-            await Parallel.ForAsync(
-                0, (int)(DiskShards * (ChaosOptions.IsLong ? 5 : 0.55)), new ParallelOptions { MaxDegreeOfParallelism = 4 },
-                async (put, _) => await PutAsync(s3, put % objects, shape.Data));
-            await cluster.StatusAsync(1, s => s.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, DiskCluster.Limit);
-            await cluster.Admin.SetRewindAsync(keepSeconds: 2);
-            for (int key = 0; key < objects; key++)
-                await s3.DeleteObjectAsync(Bucket, $"{key}");
-            await s3.DeleteBucketAsync(Bucket);
-            await cluster.StatusAsync(1, status => status.Rewind is { Versions: 0, DeletedBuckets: 0 }, DiskCluster.Limit);
-            await cluster.WaitExactAsync(DiskCluster.Limit, census => census is { Rows: 0, GarbageBacklog: 0 });
-        });
-    }
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task Overwrites_of_five_times_the_capacity_should_not_fill_three_nodes()
+        => OverwriteAsync(ClusterShape.Three, capacities: 5);
 
     [SkippableFact]
     public async Task Locked_history_should_outlast_a_full_disk()
@@ -75,6 +57,30 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
         await server.TypeAsync(Restore);
         using var restored = await s3.GetObjectAsync(Bucket, "0");
         Assert.Equal(Content.Name(Content.Of(1, 0, 20 * ShardBytes)), await Content.NameAsync(restored.ResponseStream));
+    }
+
+    private async Task OverwriteAsync(ClusterShape shape, double capacities)
+    {
+        DiskCluster.RequireMounts();
+        await ServerHosts.RunAsync(shape with { NodeDiskBytes = DiskShards * ShardBytes }, output, async cluster =>
+        {
+            AmazonS3Client s3 = cluster.OnceClient();
+            await s3.PutBucketAsync(Bucket);
+            int objects = DiskShards * 7 / 10;
+            for (int key = 0; key < objects; key++)
+                await PutAsync(s3, key, shape.Data);
+
+            await Parallel.ForAsync(
+                0, (int)(DiskShards * capacities), new ParallelOptions { MaxDegreeOfParallelism = 4 },
+                async (put, _) => await PutAsync(s3, put % objects, shape.Data));
+            await cluster.StatusAsync(1, s => s.Rewind is { DefaultKeepSeconds: 86400, EvictedBuckets: 1 }, DiskCluster.Limit);
+            await cluster.Admin.SetRewindAsync(keepSeconds: 2);
+            for (int key = 0; key < objects; key++)
+                await s3.DeleteObjectAsync(Bucket, $"{key}");
+            await s3.DeleteBucketAsync(Bucket);
+            await cluster.StatusAsync(1, status => status.Rewind is { Versions: 0, DeletedBuckets: 0 }, DiskCluster.Limit);
+            await cluster.WaitExactAsync(DiskCluster.Limit, census => census is { Rows: 0, GarbageBacklog: 0 });
+        });
     }
 
     private static async Task PutAsync(AmazonS3Client s3, int key, int shards) => await s3.PutObjectAsync(

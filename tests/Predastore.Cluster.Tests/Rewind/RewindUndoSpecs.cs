@@ -8,6 +8,7 @@ namespace Predastore.Cluster.Tests.Rewind;
 public sealed class RewindUndoSpecs
 {
     [Fact]
+    [Trait("Tier", "Gate")]
     public async Task Commands_that_the_messages_print_should_bring_back_a_deleted_bucket()
     {
         using var server = new OneServer();

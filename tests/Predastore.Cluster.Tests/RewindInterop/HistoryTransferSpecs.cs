@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Sites;
@@ -21,9 +20,9 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Standby_should_follow_an_undelete_and_restore_after_a_failover()
     {
-        ChaosOptions.RequireTime();
         return TwoSites.RunAsync(One, output, FailOverAsync);
     }
 

@@ -4,6 +4,7 @@ using Amazon.S3.Model;
 using Predastore.Actors.Metadata;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.RewindInterop;
 
@@ -21,7 +22,7 @@ internal static class MixedObjects
         {
             foreach (int size in (int[])[0, 100, 300_000])
             {
-                await s3.WriteAsync(bucket, $"{kind}{size}", RandomNumberGenerator.GetHexString(size), put =>
+                await s3.WriteAsync(bucket, $"{kind}{size}", Convert.ToHexString(Noise.Next(size))[..size], put =>
                 {
                     put.TagSet = [new() { Key = "size", Value = $"{size}" }];
                     put.ServerSideEncryptionMethod = kind == SseKms ? ServerSideEncryptionMethod.AWSKMS : null;

@@ -19,6 +19,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     private static int Samples => Math.Clamp(Objects / 200, 100, 2000);
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Hundred_times_the_objects_should_cost_little_more_and_a_wiped_replica_one_snapshot()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
@@ -40,6 +41,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Backup_should_bring_one_of_many_objects_back_in_seconds()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
@@ -71,6 +73,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Sixteen_nodes_with_twelve_disks_should_become_ready_and_remove_no_member()
     {
         Skip.If(Objects == 0, "scripts/bench.sh real runs it");
@@ -224,7 +227,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
         output.WriteLine($"a wiped replica voted again after {watch.Elapsed.TotalSeconds:0} s, beside {puts:N0} PUTs");
         using HttpClient third = cluster.Http(3);
         for (int i = 0; i < Samples; i++)
-            await GetAsync(third, Random.Shared.Next(Objects));
+            await GetAsync(third, Noise.Below(Objects));
         Assert.Single(
             cluster.LogOf(3).Split('\n'), line => line.Contains("by a received snapshot", StringComparison.Ordinal));
 

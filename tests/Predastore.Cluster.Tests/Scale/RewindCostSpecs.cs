@@ -20,6 +20,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     private readonly List<string> _missed = [];
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public Task Requests_should_take_little_more_cpu_time_than_without_rewind() => WithTwoClustersAsync("2s", async (on, off) =>
     {
         (string Name, double Limit, int Count, Func<AmazonS3Client, string, Task> Send)[] loads =
@@ -58,6 +59,7 @@ public sealed class RewindCostSpecs(ITestOutputHelper output)
     });
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public Task Long_history_should_cost_little_to_read_and_to_keep() => WithTwoClustersAsync("24h", async (on, off) =>
     {
         AmazonS3Client s3 = on.KeepAliveClient();

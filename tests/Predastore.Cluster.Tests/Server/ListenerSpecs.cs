@@ -1,11 +1,11 @@
 using System.Net;
-using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Host.Client;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Server;
 
@@ -30,7 +30,7 @@ public sealed class ListenerSpecs : IDisposable
         await s3.PutObjectAsync(Put("own/new"));
         PutObjectRequest secret = Put("own/secret");
         secret.ServerSideEncryptionCustomerMethod = ServerSideEncryptionCustomerMethod.AES256;
-        secret.ServerSideEncryptionCustomerProvidedKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        secret.ServerSideEncryptionCustomerProvidedKey = Convert.ToBase64String(Noise.Next(32));
         await s3.PutObjectAsync(secret);
         await s3.GetObjectMetadataAsync(Bucket, "own/old", old);
         await s3.DeleteObjectAsync(Bucket, "own/old", old);

@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Testing;
 using Xunit.Abstractions;
@@ -51,9 +50,9 @@ public sealed class MetadataDamageSpecs(ITestOutputHelper output)
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cluster_whose_journals_are_all_damaged_should_name_a_restore_that_works()
     {
-        ChaosOptions.RequireLong();
         await ServerHosts.RunAsync(ClusterShape.Three, output, async cluster =>
         {
             cluster.Logs.ExpectDiskErrors();

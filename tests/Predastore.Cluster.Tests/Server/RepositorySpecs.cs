@@ -138,7 +138,7 @@ public sealed class RepositorySpecs : OneServerSpecs
         return [.. lines];
     }
 
-    private static MemoryStream Noise(int bytes) => new(RandomNumberGenerator.GetBytes(bytes));
+    private static MemoryStream Noise(int bytes) => new(Testing.Noise.Next(bytes));
 
     private async Task FillAsync(AmazonS3Client s3, Receiver hook, int lastPartBytes = 100)
     {

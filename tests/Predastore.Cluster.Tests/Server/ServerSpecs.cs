@@ -87,6 +87,7 @@ public sealed class ServerSpecs(ITestOutputHelper output) : OneServerSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Gate")]
     public async Task Mc_should_do_the_work_of_a_compose_file()
     {
         string tools = $"{Environment.GetEnvironmentVariable("PATH")}:{TestVariables.Clients}/bin";

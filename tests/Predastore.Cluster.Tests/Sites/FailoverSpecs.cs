@@ -21,10 +21,12 @@ public sealed class FailoverSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Promotion_should_be_quick_and_lack_nothing_from_before_its_time()
         => TwoSites.RunAsync(output, sites => FailAsync(sites, () => Task.CompletedTask, () => Task.CompletedTask));
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Rejoin_should_account_for_every_write() => TwoSites.RunAsync(output, async sites =>
     {
         (Site old, Site now) = (sites.Here, sites.There);

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Sites;
 
 /// <summary>The copies that a former primary keeps in a rejoin, with real shards and keys.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RejoinedWriteSpecs(ITestOutputHelper output)
 {
     private const string Plain = "plain", Unsent = "unsent";

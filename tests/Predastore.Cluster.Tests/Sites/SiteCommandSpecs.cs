@@ -15,6 +15,7 @@ public sealed class SiteCommandSpecs(ITestOutputHelper output)
     private readonly Dictionary<string, string> _written = [];
 
     [Fact]
+    [Trait("Tier", "Gate")]
     public Task Join_switch_promote_and_rejoin_should_keep_every_object()
         => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
         {

@@ -1,6 +1,5 @@
 using System.Net;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Testing;
@@ -55,9 +54,9 @@ public sealed class SiteRecoverySpecs(ITestOutputHelper output)
         });
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Sites_of_three_nodes_should_recover_from_a_rollback_of_each()
     {
-        ChaosOptions.RequireLong();
         return TwoSites.RunAsync(ClusterShape.Three, output, async sites =>
         {
             (Site first, Site second) = (sites.Here, sites.There);

@@ -16,6 +16,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Revoked_key_should_fail_at_the_standby_ahead_of_all_waiting_objects() => TwoSites.RunAsync(output, async sites =>
     {
         (Site primary, Site standby) = (sites.Here, sites.There);
@@ -60,6 +61,7 @@ public sealed class StandbySpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public Task Switches_under_load_should_be_brief_and_lose_nothing() => TwoSites.RunAsync(output, async sites =>
     {
         const int Between = 200;

@@ -30,7 +30,6 @@ internal sealed class TwoSites(Site here, Site there, ITestOutputHelper output)
     public static Task RunAsync(
         ITestOutputHelper output, Func<TwoSites, Task> test, string? program = null, [CallerMemberName] string name = "")
     {
-        ChaosOptions.RequireLong();
         // An older program may not know how to form a cluster.
         ClusterShape shape = ClusterShape.Three with { Isolated = true, Program = program, HasFile = program is not null };
         return RunAsync(shape, output, async sites =>

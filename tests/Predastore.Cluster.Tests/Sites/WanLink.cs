@@ -97,7 +97,7 @@ internal sealed partial class WanLink : IDisposable
         {
             SafeFileHandle file = System.IO.File.OpenHandle(
                 "/dev/net/tun", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            string name = $"far{Random.Shared.Next():x}";
+            string name = $"far{Guid.NewGuid():N}"[..11];
             byte[] request = new byte[RequestBytes];
             Encoding.ASCII.GetBytes(name, request);
             BitConverter.TryWriteBytes(request.AsSpan(NameBytes), BarePackets);

@@ -21,9 +21,9 @@ public sealed class DamageSweepSpecs(ITestOutputHelper output)
     public Task Sample_of_damaged_files_should_be_survived() => SweepAsync(TestVariables.Number("SWEEP_ROUNDS", 2));
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Every_damage_of_every_kind_of_file_should_be_survived()
     {
-        ChaosOptions.RequireLong();
         return SweepAsync(int.MaxValue);
     }
 

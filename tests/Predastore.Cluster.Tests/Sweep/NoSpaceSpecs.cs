@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Disks;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Maintenance;
@@ -20,9 +19,9 @@ public sealed class NoSpaceSpecs(ITestOutputHelper output)
     [SkippableTheory]
     [InlineData(StoreLayout.FourDisks)]
     [InlineData(StoreLayout.ThreeNodes)]
+    [Trait("Tier", "Long")]
     public Task Full_disks_should_serve_reads_restart_and_be_freed_by_deletes(string layout)
     {
-        ChaosOptions.RequireTime();
         return RunAsync(layout);
     }
 

@@ -1,6 +1,5 @@
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
@@ -16,8 +15,6 @@ public sealed class ConversionSpecs
     [MemberData(nameof(Releases))]
     public async Task Four_drives_should_keep_every_version(string release)
     {
-        if (release != MinioLayout.Newest)
-            ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release, HasTls = true });
         string key = Convert.ToBase64String(Noise(32));
         List<string> expected = [];
@@ -58,9 +55,9 @@ public sealed class ConversionSpecs
 
     [SkippableTheory]
     [MemberData(nameof(Releases))]
+    [Trait("Tier", "Long")]
     public async Task Two_pools_should_keep_every_version(string release)
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(MinioLayout.TwoPools with { Release = release });
         List<string> expected = [];
         await lab.WithMinioAsync(FillAsync, hasSecondPool: false);
@@ -82,9 +79,9 @@ public sealed class ConversionSpecs
 
     [SkippableTheory]
     [MemberData(nameof(Releases))]
+    [Trait("Tier", "Long")]
     public async Task Four_hosts_should_keep_every_version_and_serve_without_one(string release)
     {
-        ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(MinioLayout.FourHosts with { Release = release });
         List<string> expected = [];
         await lab.WithMinioAsync(async (minio, old) =>
@@ -121,9 +118,9 @@ public sealed class ConversionSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Conversion_should_go_on_after_a_dead_host_was_replaced()
     {
-        ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(MinioLayout.FourHosts);
         string[] buckets = [.. Buckets.Except(["plain"])];
         List<string> expected = [];
@@ -151,9 +148,9 @@ public sealed class ConversionSpecs
 
     [SkippableTheory]
     [MemberData(nameof(Releases))]
+    [Trait("Tier", "Long")]
     public async Task Stale_first_drive_should_change_no_hold_and_revive_nothing(string release)
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release });
         await lab.WithMinioAsync(async (minio, old) =>
         {
@@ -185,9 +182,9 @@ public sealed class ConversionSpecs
 
     [SkippableTheory]
     [MemberData(nameof(Releases))]
+    [Trait("Tier", "Long")]
     public async Task Bit_rot_within_the_parity_should_change_nothing(string release)
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release });
         List<string> expected = [];
         await lab.WithMinioAsync(async (minio, old) =>

@@ -1,4 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Cluster.Tests.Power;
@@ -21,9 +20,9 @@ public sealed class CrashSpecs(ITestOutputHelper output)
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task Kills_and_power_cuts_during_the_conversion_should_lose_nothing(string release)
     {
-        ChaosOptions.RequireLong();
         using PowerTools? tools = PowerTools.TryCreate(out string why);
         Skip.If(tools is null, $"the library that stands for a disk without power needs a C compiler: {why}");
         using var lab = new TakeoverLab(new MinioLayout { Release = release });

@@ -1,5 +1,4 @@
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Migration;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
 
@@ -14,8 +13,6 @@ public sealed class DeletionGuardSpecs
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
     public async Task Missing_shard_a_hold_and_a_start_of_MinIO_should_each_prevent_deletion(string release)
     {
-        if (release != MinioLayout.Newest)
-            ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release });
         lab.Hosts.Logs.ExpectDiskErrors();
         List<string> expected = [];
@@ -80,6 +77,7 @@ public sealed class DeletionGuardSpecs
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public Task Planted_decoding_bug_should_prevent_deletion(string release)
     {
         string? program = Environment.GetEnvironmentVariable("S3D_PLANTED_PROGRAM");

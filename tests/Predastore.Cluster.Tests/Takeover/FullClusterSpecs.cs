@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Xunit.Abstractions;
@@ -20,9 +19,9 @@ public sealed class FullClusterSpecs(ITestOutputHelper output)
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task Conversion_under_load_should_refuse_no_request(string release)
     {
-        ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(MinioLayout.FourHosts with { Release = release, DriveMiB = DriveMiB });
         List<(string Key, int Size)> objects = [];
         List<string> expected = [];

@@ -1,6 +1,5 @@
 using System.Net;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
@@ -15,9 +14,9 @@ public sealed class QuorumSpecs
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task Set_below_its_quorum_should_cause_no_404_and_no_short_listing(string release)
     {
-        ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(MinioLayout.TwoPools with { Release = release });
         await lab.WithMinioAsync(async (_, old) =>
         {

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using Predastore.Testing;
@@ -15,9 +14,9 @@ public sealed class RefusalSpecs
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task Start_should_name_what_it_cannot_read_and_write_nothing(string release)
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(MinioLayout.TwoPools with { Release = release });
         await lab.WithMinioAsync((minio, _) => minio.McAsync($"mc mb old/{Bucket}; mc admin user add old ann {UserSecret}"));
         Dictionary<string, string> variables = lab.Hosts.Variables;
@@ -67,9 +66,9 @@ public sealed class RefusalSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Cluster_should_be_refused_on_every_host_and_write_nothing()
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(MinioLayout.FourHosts);
         await lab.WithMinioAsync((_, old) => old.PutBucketAsync(Bucket));
         lab.Hosts.Variables.Remove(TakeoverLab.KmsVariable);
@@ -79,9 +78,9 @@ public sealed class RefusalSpecs
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task Unreadable_versions_should_be_named_get_503_and_block_the_consent(string release)
     {
-        ChaosOptions.RequireTime();
         using var lab = new TakeoverLab(new MinioLayout { Release = release });
         using OtherStore tier = await OtherStore.MinioAsync();
         await tier.CreateBucketAsync("cold");

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Manual;
@@ -51,9 +50,9 @@ public sealed class TakeoverGuideSpecs(ITestOutputHelper output)
     private static readonly int[] Numbers = [1, 2, 3, 4];
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Guide_should_lead_from_the_unit_file_to_the_last_reclaimed_bucket()
     {
-        ChaosOptions.RequireLong();
         OtherStore.Program(MinioLayout.Newest);
         await using BridgedHosts network = await BridgedHosts.MakeAsync();
         using var page = new PageRunner(Page, output);

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
@@ -15,9 +14,9 @@ public sealed class TakeoverMistakeSpecs
     private const string Bucket = "files", Last = "k29";
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Commands_that_would_strand_objects_should_be_refused()
     {
-        ChaosOptions.RequireTime();
         using TakeoverLab lab = await StartAsync();
         Assert.Contains("--encryption-key-file", lab.Hosts.LogOf(1));
         await lab.LimitAsync("1KiB");
@@ -36,9 +35,9 @@ public sealed class TakeoverMistakeSpecs
     [SkippableTheory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Long")]
     public async Task Restored_backup_should_not_release_converted_objects(bool isFromTheMiddle)
     {
-        ChaosOptions.RequireTime();
         using TakeoverLab lab = await StartAsync();
         string repository = lab.Hosts.PathOf("repository");
         await lab.LimitAsync("2MiB");
@@ -70,9 +69,9 @@ public sealed class TakeoverMistakeSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task What_MinIO_writes_during_a_takeover_should_be_imported_or_reported()
     {
-        ChaosOptions.RequireTime();
         using TakeoverLab lab = await StartAsync();
         await WithMinioAsync(lab, old => old.WriteAsync(Bucket, Last, "newer"));
         await lab.LimitAsync("2MiB");
@@ -94,9 +93,9 @@ public sealed class TakeoverMistakeSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Uncopied_version_that_loses_its_quorum_should_keep_its_other_files()
     {
-        ChaosOptions.RequireTime();
         using TakeoverLab lab = await StartAsync();
         int[] drives = [1, 2, 3];
         foreach (int drive in drives)
@@ -112,9 +111,9 @@ public sealed class TakeoverMistakeSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Second_store_should_not_convert_the_same_bucket()
     {
-        ChaosOptions.RequireTime();
         using TakeoverLab lab = await StartAsync();
         await SwapStoresAsync();
         await lab.StartAsync();

@@ -22,9 +22,9 @@ public sealed class TakeoverScaleSpecs(ITestOutputHelper output)
 
     [SkippableTheory]
     [MemberData(nameof(ConversionSpecs.Releases), MemberType = typeof(ConversionSpecs))]
+    [Trait("Tier", "Long")]
     public async Task First_download_from_a_huge_directory_should_open_few_files(string release)
     {
-        ChaosOptions.RequireLong();
         using TakeoverLab lab = await WithKeysAsync(release, ManyKeys);
         string trace = lab.Hosts.PathOf("trace"), key = $"{ManyKeys - 1:0000000}";
         await lab.WithMinioAsync(async (_, old) => Assert.Equal(Noise(1000), await old.BytesAsync(Bucket, key)));
@@ -47,9 +47,9 @@ public sealed class TakeoverScaleSpecs(ITestOutputHelper output)
     // The caches depend on the memory of the machine. With little of it they are full after the smaller number of keys.
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Memory_of_a_conversion_should_not_grow_with_the_keys()
     {
-        ChaosOptions.RequireLong();
         long few = await PeakAsync(ManyKeys / 4), many = await PeakAsync(ManyKeys);
 
         Assert.InRange(many, 0, few * 5 / 4);
@@ -72,9 +72,9 @@ public sealed class TakeoverScaleSpecs(ITestOutputHelper output)
 
     [SkippableFact]
     [Trait("Speed", "Goal")]
+    [Trait("Tier", "Long")]
     public async Task Conversion_should_reach_half_the_rate_of_multipart_uploads()
     {
-        ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(new MinioLayout());
         await lab.WithMinioAsync((_, old) => UploadAsync(old, Bucket));
         await lab.StartLimitedAsync();

@@ -1,6 +1,5 @@
 using System.Net;
 using Amazon.S3;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Harness;
 using Predastore.Cluster.Tests.Migration;
 using static Predastore.Cluster.Tests.Takeover.MinioContent;
@@ -10,13 +9,19 @@ namespace Predastore.Cluster.Tests.Takeover;
 /// <summary>Without consent, nothing changes MinIO's files.</summary>
 public sealed class WayBackSpecs
 {
-    [SkippableTheory]
-    [InlineData(MinioLayout.Of2023, 1)]
-    [InlineData(MinioLayout.Newest, 4)]
-    public async Task MinIO_should_serve_its_former_inventory_after_reads_writes_and_kills(string release, int hosts)
+    [SkippableFact]
+    [Trait("Tier", "Gate")]
+    public Task MinIO_should_serve_its_former_inventory_after_reads_writes_and_kills() => GoBackAsync(MinioLayout.Newest, 1);
+
+    [SkippableFact]
+    public Task MinIO_of_2023_should_serve_its_former_inventory() => GoBackAsync(MinioLayout.Of2023, 1);
+
+    [SkippableFact]
+    [Trait("Tier", "Long")]
+    public Task Four_hosts_of_MinIO_should_serve_their_former_inventory() => GoBackAsync(MinioLayout.Newest, 4);
+
+    private static async Task GoBackAsync(string release, int hosts)
     {
-        if (hosts > 1)
-            ChaosOptions.RequireLong();
         using var lab = new TakeoverLab(new MinioLayout(hosts) { Release = release });
         List<string> expected = [];
         await lab.WithMinioAsync(async (minio, old) =>

@@ -20,10 +20,6 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
     [MemberData(nameof(Releases))]
     public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
     {
-        // These states are no releases, and the folders of 8fa66ff, ccff4c1 and 2b855c0 have the same feature levels.
-        if (release is "626bc06.tar.br" or "f182e8f.tar.br" or "413ec85.tar.br" or "2bf8262.tar.br")
-            ChaosOptions.RequireTime();
-
         // The open upload in these folders gets older every day.
         const string Hocon = "predastore.maintenance { abort-uploads-after = 10000d, orphan-interval-moved = 1s }";
         using ServerHosts cluster = await ServerHosts.CreateAsync(ClusterShape.ThreeOfFile with { Hocon = Hocon }, output);
@@ -76,6 +72,7 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
 
     /// <summary>Makes the file of the program that the tests run; <c>scripts/golden.sh</c> does it once for each release.</summary>
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Folders_of_a_release_should_be_packed()
     {
         string? path = Environment.GetEnvironmentVariable("GOLDEN_CLUSTER");

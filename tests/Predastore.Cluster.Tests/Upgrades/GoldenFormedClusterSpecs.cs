@@ -21,9 +21,6 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
     [MemberData(nameof(Releases))]
     public async Task Formed_cluster_should_keep_its_objects_and_their_history(string release)
     {
-        // These states are no releases, and ccff4c1 and 2b855c0 have the same feature levels.
-        if (release is "413ec85.tar.br" or "f182e8f.tar.br" or "2bf8262.tar.br")
-            ChaosOptions.RequireTime();
         IReadOnlyList<string> expected = GoldenArchive.Unpack(Path.Combine(Archives, release), _hosts.PathOf(""));
         await StartAsync();
         foreach (int host in Members)
@@ -36,6 +33,7 @@ public sealed class GoldenFormedClusterSpecs : IDisposable
     }
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Directories_of_a_release_should_be_packed()
     {
         string? path = Environment.GetEnvironmentVariable("GOLDEN_CLUSTER");

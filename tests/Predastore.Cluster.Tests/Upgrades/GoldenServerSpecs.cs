@@ -50,6 +50,7 @@ public sealed class GoldenServerSpecs : OneServerSpecs
     }
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public async Task Store_of_a_release_should_be_packed()
     {
         string? path = Environment.GetEnvironmentVariable("GOLDEN_CLUSTER");

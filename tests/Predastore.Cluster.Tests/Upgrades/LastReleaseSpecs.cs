@@ -17,8 +17,9 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
             => Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault));
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Loaded_cluster_of_level_4_should_move_to_this_program_and_not_compress()
-        => UpgradeAsync(OlderPrograms.RequireLong(OlderPrograms.LevelFour), CheckCompressionIsOffAsync);
+        => UpgradeAsync(OlderPrograms.Require(OlderPrograms.LevelFour), CheckCompressionIsOffAsync);
 
     private async Task UpgradeAsync(string old, Func<ServerHosts, Task> checkDefaults)
     {

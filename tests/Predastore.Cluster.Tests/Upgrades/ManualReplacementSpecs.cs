@@ -15,9 +15,10 @@ public sealed class ManualReplacementSpecs(ITestOutputHelper output)
     private const int Victim = 3;
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Bad_replica_should_wait_for_the_operator_while_the_cluster_serves()
     {
-        string old = OlderPrograms.RequireLong(OlderPrograms.LevelFour);
+        string old = OlderPrograms.Require(OlderPrograms.LevelFour);
         await ServerHosts.RunAsync(ClusterShape.ThreeOfFile with { Program = old }, output, async cluster =>
         {
             cluster.Logs.ExpectDiskErrors();

@@ -1,5 +1,3 @@
-using Predastore.Cluster.Tests.Chaos;
-
 namespace Predastore.Cluster.Tests.Upgrades;
 
 /// <summary>The released programs that <c>scripts/test.sh</c> builds. It fails if a test skips for lack of one.</summary>
@@ -18,12 +16,5 @@ internal static class OlderPrograms
         Skip.If(string.IsNullOrEmpty(path), $"{variable} names no older program: scripts/test.sh builds one");
         Assert.True(File.Exists(path), $"{variable} names {path}, which was not built; see build.log below artifacts/upgrade");
         return path;
-    }
-
-    /// <summary>The same for a long test.</summary>
-    public static string RequireLong(string variable)
-    {
-        Skip.IfNot(ChaosOptions.IsLong, "it takes minutes, and an older program: scripts/test.sh --long runs it");
-        return Require(variable);
     }
 }

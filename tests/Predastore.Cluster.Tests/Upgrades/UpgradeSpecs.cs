@@ -19,9 +19,10 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
     private static readonly TimeSpan LoadLimit = TimeSpan.FromMinutes(3);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Loaded_cluster_should_move_to_this_program_and_back_without_loss()
     {
-        string old = OlderPrograms.RequireLong(OlderPrograms.Last);
+        string old = OlderPrograms.Require(OlderPrograms.Last);
         List<string> failed = [];
         foreach (int seed in Enumerable.Range(FirstSeed, Plans))
         {

@@ -9,14 +9,15 @@ namespace Predastore.Cluster.Tests.WebConsole;
 public sealed class ConsoleTourSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Tour_should_use_every_function() => RunAsync("tour.mjs", ClusterShape.Three);
 
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public Task Large_uploads_and_lists_should_stay_within_the_memory_of_a_tab() => RunAsync("large.mjs", ClusterShape.One);
 
     private Task RunAsync(string script, ClusterShape shape)
     {
-        Skip.IfNot(ChaosOptions.IsLong, "it takes minutes: scripts/console.sh runs it");
         return Tour.RunAsync(script, shape, TimeSpan.FromMinutes(60), output);
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.WholeStore;
 
@@ -17,9 +18,15 @@ internal static class Program
     {
         long seed = TestVariables.Number("WHOLE_STORE_SEED", 1) - 1;
         int minutes = TestVariables.Number("WHOLE_STORE_MINUTES", 0);
-        DateTime lastStep = minutes == 0 ? DateTime.MaxValue : DateTime.UtcNow.AddMinutes(minutes) - Margin;
+        int jobs = minutes == 0 ? 1 : TestVariables.Number("WHOLE_STORE_JOBS", 1);
         ConcurrentQueue<Outcome> outcomes = [];
-        await Task.WhenAll(Enumerable.Range(0, minutes == 0 ? 1 : TestVariables.Number("WHOLE_STORE_JOBS", 1)).Select(async _ =>
+        await Parallel.ForEachAsync(
+            TestVariables.Number("WHOLE_STORE_FAILED", 0) == 1 ? Seeds.Failed("whole-store") : [],
+            new ParallelOptions { MaxDegreeOfParallelism = jobs },
+            async (old, _) => outcomes.Enqueue(await RunAsync(Plan.Of((long)old))));
+
+        DateTime lastStep = minutes == 0 ? DateTime.MaxValue : DateTime.UtcNow.AddMinutes(minutes) - Margin;
+        await Task.WhenAll(Enumerable.Range(0, jobs).Select(async _ =>
         {
             do
                 outcomes.Enqueue(await RunAsync(Plan.Of(Interlocked.Increment(ref seed)) with { End = lastStep }));

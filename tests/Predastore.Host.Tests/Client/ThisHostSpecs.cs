@@ -196,7 +196,7 @@ public sealed class ThisHostSpecs : CommandSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Wait_should_say_why_it_waits_and_find_a_server_that_starts_later()
     {
         await using FakeDoor door = await FakeDoor.StartAsync(_ => Task.CompletedTask, Uncovered);

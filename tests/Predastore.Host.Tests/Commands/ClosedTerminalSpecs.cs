@@ -9,7 +9,7 @@ namespace Predastore.Host.Tests.Commands;
 /// <summary>Every write to a terminal that has been closed fails.</summary>
 public sealed class ClosedTerminalSpecs : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(60);
 
     private readonly CommandRunner _runner = new();
     private readonly ServerRunner _server = new();

@@ -1,13 +1,14 @@
 using Predastore.Host.Commands;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Commands;
 
 /// <summary>Runs command lines as <c>Main</c> would, and keeps what they say.</summary>
 internal sealed class CommandRunner : IDisposable
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = WaitLimit.Seconds(30);
     private readonly CancellationTokenSource _stop = new();
     private readonly TextWriter _lockedOut;
 

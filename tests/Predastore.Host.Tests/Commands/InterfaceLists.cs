@@ -30,6 +30,7 @@ public sealed class InterfaceLists
         => $"{arity.MinimumNumberOfValues}..{(arity.MaximumNumberOfValues > 1 ? "n" : $"{arity.MaximumNumberOfValues}")}";
 
     [SkippableFact]
+    [Trait("Tier", "Script")]
     public void Lists_of_a_release_should_be_written()
     {
         string? directory = Environment.GetEnvironmentVariable("GOLDEN_LISTS");

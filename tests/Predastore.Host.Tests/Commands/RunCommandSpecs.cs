@@ -4,13 +4,16 @@ using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Commands;
 
 public sealed class RunCommandSpecs : CommandSpecs
 {
-    private readonly string _hosts = $"127.{Random.Shared.Next(20, 250)}.{Random.Shared.Next(1, 255)}.";
+    private static readonly LoopbackNetwork Network = LoopbackNetwork.Claim();
+
+    private readonly string _hosts = Network.Prefix;
     private readonly string _file;
 
     public RunCommandSpecs()

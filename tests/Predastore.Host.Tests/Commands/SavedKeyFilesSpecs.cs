@@ -1,6 +1,6 @@
-using System.Security.Cryptography;
 using Predastore.Host.Config;
 using Predastore.Host.Restores;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Commands;
@@ -35,7 +35,7 @@ public sealed class SavedKeyFilesSpecs : FolderSpecs
 
     private byte[] Write(string name, int length)
     {
-        byte[] bytes = RandomNumberGenerator.GetBytes(length);
+        byte[] bytes = Noise.Next(length);
         File.WriteAllBytes(Temp[name], bytes);
         return bytes;
     }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Commands;
@@ -9,8 +10,10 @@ namespace Predastore.Host.Tests.Commands;
 /// <summary>What <c>s3d server</c> makes of flags, variables and folders. No node runs.</summary>
 public sealed class ServerCommandSpecs : FolderSpecs
 {
+    private static readonly LoopbackNetwork Network = LoopbackNetwork.Claim();
+
     private readonly Dictionary<string, string> _variables = [];
-    private readonly string _host = $"127.{Random.Shared.Next(16, 255)}.255.{Random.Shared.Next(1, 255)}";
+    private readonly string _host = Network.Host(1);
     private string _said = "";
 
     [Theory]

@@ -6,7 +6,7 @@ using static Predastore.Host.Tests.Deploy.Helm;
 namespace Predastore.Host.Tests.Deploy;
 
 /// <summary>The chart on the claims of a MinIO.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class HelmTakeoverSpecs
 {
     public const string Cluster = "nodes=4,disks=2,minio.statefulSet=minio,minio.claims={export-0-minio-0,export-1-minio-0},"

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http;
 namespace Predastore.Host.Tests.Deploy;
 
 /// <summary>The chart compares its values with the installed release, which a fake Kubernetes API server holds.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed partial class HelmUpgradeSpecs
 {
     private const string StatefulSetPath = "/apis/apps/v1/namespaces/default/statefulsets/s3-predastore";

@@ -9,9 +9,11 @@ namespace Predastore.Host.Tests.Deployment;
 /// <summary>Runs command lines with a fake node. In their words, @ stands for a temporary directory.</summary>
 internal sealed class ServerRunner : IDisposable
 {
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
+
     public ServerRunner() => Variables["S3D_ADDRESS"] = $"{Host}:9100";
 
-    public string Host { get; } = $"127.{Random.Shared.Next(16, 255)}.255.{Random.Shared.Next(1, 255)}";
+    public string Host => _network.Host(1);
 
     public TempFolder Temp { get; } = new();
 
@@ -47,7 +49,11 @@ internal sealed class ServerRunner : IDisposable
         Temp.Write($"{directory}/private.key", issued.KeyPem);
     }
 
-    public void Dispose() => Temp.Dispose();
+    public void Dispose()
+    {
+        Temp.Dispose();
+        _network.Dispose();
+    }
 
     private string Resolve(string text) => text.Replace("@", Temp.Path, StringComparison.Ordinal);
 }

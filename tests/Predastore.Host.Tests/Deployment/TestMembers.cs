@@ -1,13 +1,13 @@
-using System.Security.Cryptography;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deployment;
 
 internal static class TestMembers
 {
     public static Applicant Host(string name, params string[] list)
-        => new(name, ["/data"], RandomNumberGenerator.GetBytes(32), list, null, null);
+        => new(name, ["/data"], Noise.Next(32), list, null, null);
 
     public static ClusterDefinition Cluster(params string[] hosts) => AdmissionRules.Found(
         "id", hosts.Select(host => Host(host)), "us-east-1", new SharedSettings("", "/etc/settings.toml", "first"));

@@ -8,6 +8,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Host.Features.Events;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Events;
@@ -36,7 +37,7 @@ public sealed class TargetCertificateSpecs
 
     internal static async Task<bool> IsSpokenToAsync(TargetKind kind, string scheme, IssuedCertificate shown, string trusted)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(60));
         using var listener = new TcpListener(IPAddress.Parse(Host), 0);
         listener.Start();
         var row = new TargetRow { Kind = kind, Address = $"{scheme}://{listener.LocalEndpoint}", Topic = "t", Ca = trusted };

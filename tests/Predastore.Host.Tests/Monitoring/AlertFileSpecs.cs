@@ -9,7 +9,7 @@ namespace Predastore.Host.Tests.Monitoring;
 /// <summary>The files for Prometheus and Grafana.</summary>
 public sealed partial class AlertFileSpecs
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(60);
 
     private static string Folder => Path.Combine(Checkout.Root, "config", "monitoring");
 
@@ -17,7 +17,7 @@ public sealed partial class AlertFileSpecs
     [InlineData("check", "rules", "alerts.yml")]
     [InlineData("test", "rules", "alerts_test.yml")]
     [InlineData("check", "config", "prometheus.yml")]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Promtool_should_find_nothing_wrong(params string[] args)
     {
         string? promtool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

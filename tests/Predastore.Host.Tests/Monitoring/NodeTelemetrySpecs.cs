@@ -13,6 +13,7 @@ using Predastore.Host.Features.Monitoring;
 using Predastore.Host.Plans;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Metrics;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Host.Tests.Monitoring;
@@ -118,7 +119,7 @@ public sealed class NodeTelemetrySpecs : IDisposable
             7, new MetricsOptions(null, null, Push: true), new NodeMeters(), NullLoggerFactory.Instance, CancellationToken.None);
         await telemetry!.DisposeAsync();
 
-        (string path, string text) = await sent.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        (string path, string text) = await sent.Task.WaitAsync(WaitLimit.Seconds(20));
         Assert.Equal("/v1/metrics", path);
         Assert.All(["predastore.process.open_files", "store-of-tests", "node-7"], word => Assert.Contains(word, text));
     }

@@ -26,26 +26,40 @@ public sealed class ResultsSpecs : FolderSpecs
     }
 
     [Theory]
-    [InlineData("A.Tests.Listed(row: 1)", "NotExecuted", "it is slow: a script runs it", "0 passed, 0 failed, 1 skipped")]
-    [InlineData("A.Tests.Listed", "Passed", "", "1 passed, 0 failed, 0 skipped")]
-    [InlineData("A.Tests.Listed", "NotExecuted", "strace is missing", "0 passed, 1 failed, 0 skipped")]
-    [InlineData("A.Tests.Listed_not", "NotExecuted", "it is slow", "0 passed, 1 failed, 0 skipped")]
-    public async Task Skip_should_fail_unless_it_is_listed_with_its_reason(string test, string outcome, string why, string counts)
-        => Assert.Equal([counts], await RunAsync([Result(test, outcome, why)], "judge_skips listed advice | count_rows"));
+    [InlineData("no QUIC", "NotExecuted", "no QUIC", "0 passed, 0 failed, 1 skipped")]
+    [InlineData("no QUIC", "Passed", "", "1 passed, 0 failed, 0 skipped")]
+    [InlineData("no QUIC", "NotExecuted", "strace is missing", "0 passed, 1 failed, 0 skipped")]
+    [InlineData("", "NotExecuted", "", "0 passed, 1 failed, 0 skipped")]
+    public async Task Skip_should_fail_unless_it_has_the_allowed_reason(string allowed, string outcome, string why, string counts)
+        => Assert.Equal([counts], await RunAsync([Result("A.Tests.B", outcome, why)], $"judge_skips '{allowed}' | count_rows"));
+
+    [Theory]
+    [InlineData("Http.Tests Quick", "Tier!=Gate&Tier!=Full&Tier!=Long&Tier!=Script")]
+    [InlineData("Http.Tests Quick Gate", "Tier!=Full&Tier!=Long&Tier!=Script")]
+    [InlineData("Http.Tests Long", "Tier=Long")]
+    [InlineData("Cluster.Tests Quick Gate", "Tier=Quick|Tier=Gate")]
+    [InlineData("Cluster.Tests Quick Gate Full", "Tier!=Long&Tier!=Script")]
+    public async Task Filter_should_put_a_test_without_a_trait_into_the_default_tier_of_its_project(string asked, string filter)
+        => Assert.Equal([filter], await RunAsync([], $"{{ source \"${{0%/*}}/tiers.sh\"; tier_filter {asked}; }}"));
 
     [Fact]
-    public async Task Listed_test_that_does_not_exist_should_be_named()
+    public async Task Phase_should_be_printed_beside_its_budget()
     {
-        string[] rows = await RunAsync([Result("A.Tests.Other", "Passed", "")], "missing_tests listed Predastore.A.Tests");
+        await File.WriteAllTextAsync(Temp["phases"], "quick tests\t0\t61\nbuild\t1\t60\nlint\t2\t5\n");
 
-        Assert.Matches("^failed\t.*\tA.Tests.Listed\tThere is no such test", Assert.Single(rows));
+        string[] lines = await RunAsync(
+            [], "{ source \"${0%/*}/progress.sh\"; print_phases 'quick tests=60,build=60' < phases; }");
+
+        Assert.Matches(
+            @"budget\|quick tests +0:00 +1:01 +1:00 +over its budget\|build +0:01 +1:00 +1:00\|lint +0:02 +0:05\|",
+            string.Join('|', lines));
     }
 
     [Fact]
     public async Task Phases_should_be_listed_by_their_start_even_if_they_fail()
     {
         string[] lines = await RunAsync([], "{ source \"${0%/*}/progress.sh\"; PHASES=phases; SECONDS=3660; "
-            + "timed build exit 3; echo $?; phase_row packages 5 >> phases; print_phases < phases; }");
+            + "timed build exit 3; echo $?; phase_row packages 5 >> phases; print_phases '' < phases; }");
 
         Assert.Matches(
             @"^3\|--- phases.*\|packages +0:05 +6\d:\d\d\|build +61:\d\d +0:\d\d\|all +0:00 +61:\d\d$", string.Join('|', lines));
@@ -71,8 +85,7 @@ public sealed class ResultsSpecs : FolderSpecs
     private async Task<string[]> RunAsync(IEnumerable<string> results, string command)
     {
         await File.WriteAllTextAsync(Temp["trx"], $"<TestRun><Results>{string.Concat(results)}</Results></TestRun>");
-        await File.WriteAllTextAsync(Temp["skips"], "long: it is slow\n  A.Tests.Listed\n  B.Tests.Listed\n");
-        string script = $"source \"$0\"; listed_skips skips > listed; project_rows A trx /dev/null | {command}";
+        string script = $"source \"$0\"; project_rows A trx /dev/null | {command}";
         string library = Path.Combine(Checkout.Root, "scripts", "results.sh");
         var start = new ProcessStartInfo("bash", ["-c", script, library]) { WorkingDirectory = Temp.Path };
         string output = (await ExternalProgram.RunAsync(start, TimeSpan.FromMinutes(3))).Output;

@@ -57,7 +57,8 @@ public sealed class SetupCommandSpecs : CommandSpecs
     [Fact]
     public async Task Nodes_should_start_from_the_files_of_their_hosts()
     {
-        string network = $"127.{Random.Shared.Next(20, 250)}.{Random.Shared.Next(1, 255)}.";
+        using var claimed = LoopbackNetwork.Claim();
+        string network = claimed.Prefix;
         Assert.Equal(0, await SetUpAsync("--host", network + 1, network + 2, network + 3, "--disk", _temp["d1"], _temp["d2"]));
         _runner.Launcher.Started = _ => _runner.Stop();
 

@@ -7,7 +7,7 @@ namespace Predastore.Host.Tests.Starts;
 /// list of cases: the steps of <see cref="StartScene"/>, and then the indented outcome. The first case shows its whole outcome,
 /// and the others what differs from it. With <c>WRITE_STARTS=1</c> the test rewrites the outcomes.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RecordedStartSpecs
 {
     public static TheoryData<string> Transcripts => [.. new DirectoryInfo(Folder).GetFiles("*.txt").Select(file => file.Name)];

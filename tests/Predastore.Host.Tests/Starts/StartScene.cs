@@ -36,7 +36,7 @@ internal sealed partial class StartScene : IDisposable
     private static readonly Guid Store = Guid.NewGuid();
 
     private readonly ServerRunner _server = new();
-    private readonly string _hosts = $"127.{Random.Shared.Next(100, 255)}.{Random.Shared.Next(100, 255)}.";
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly List<TcpListener> _occupied = [];
     private string[] _outcome = [];
 
@@ -47,7 +47,7 @@ internal sealed partial class StartScene : IDisposable
     {
         foreach (string[] step in steps.Select(line => Resolve(line).Split(' ', 2)))
             await PlayAsync(step[0], step.ElementAtOrDefault(1) ?? "");
-        return [.. _outcome.Select(line => line.Replace(Temp.Path, "@").Replace(_hosts, "%")
+        return [.. _outcome.Select(line => line.Replace(Temp.Path, "@").Replace(_network.Prefix, "%")
             .Replace(Environment.CurrentDirectory, "CWD"))];
     }
 
@@ -55,6 +55,7 @@ internal sealed partial class StartScene : IDisposable
     {
         _occupied.ForEach(port => port.Dispose());
         _server.Dispose();
+        _network.Dispose();
     }
 
     private static string Lines(string text) => text.Replace('|', '\n') + "\n";
@@ -65,7 +66,7 @@ internal sealed partial class StartScene : IDisposable
     [GeneratedRegex("^[A-Z0-9_]+=")]
     private static partial Regex Variable();
 
-    private string Resolve(string text) => Regex.Replace(text.Replace("@/", Temp.Path + "/"), @"%(?=\d)", _hosts);
+    private string Resolve(string text) => Regex.Replace(text.Replace("@/", Temp.Path + "/"), @"%(?=\d)", _network.Prefix);
 
     private async Task PlayAsync(string verb, string rest)
     {
@@ -109,7 +110,7 @@ internal sealed partial class StartScene : IDisposable
 
     private void WriteCluster(string more)
     {
-        string plain = Sample.Three.Replace("127.9.9.", _hosts);
+        string plain = Sample.Three.Replace("127.9.9.", _network.Prefix);
         new CertificateFolder(Temp["certs"]).Fill(ClusterFile.Parse(plain, "plain.toml"), TimeProvider.System);
         MasterKeyFile.Create(Temp["master.key"]);
         Directory.CreateDirectory(Temp["node-1"]);
@@ -129,7 +130,7 @@ internal sealed partial class StartScene : IDisposable
     private void Join(TransportChoice transport, int plainReadsPort, string toml) => Change(state =>
     {
         byte[] keys = File.ReadAllBytes(Temp["d/_predastore/master.key"]);
-        ClusterFile file = ClusterFile.Parse(Sample.Three.Replace("127.9.9.", _hosts), "cluster.toml");
+        ClusterFile file = ClusterFile.Parse(Sample.Three.Replace("127.9.9.", _network.Prefix), "cluster.toml");
         var terms = new JoinTerms(2, "files", toml, transport, plainReadsPort == 0 ? null : plainReadsPort);
         return state with
         {
@@ -162,7 +163,7 @@ internal sealed partial class StartScene : IDisposable
         using var runner = new CommandRunner();
         string[] words = [.. Word().Matches(line).Select(word => word.Value.Replace("\"", "").Replace('^', '"'))];
         string[] variables = [.. words.TakeWhile(word => Variable().IsMatch(word))];
-        string[] usual = [$"S3D_ADDRESS={_hosts}1:9100", "S3D_ROOT_USER=admin", "S3D_ROOT_PASSWORD=long-enough"];
+        string[] usual = [$"S3D_ADDRESS={_network.Prefix}1:9100", "S3D_ROOT_USER=admin", "S3D_ROOT_PASSWORD=long-enough"];
         foreach (string[] pair in usual.Concat(variables).Select(variable => variable.Split('=', 2)))
             runner.Environment[pair[0]] = pair[1];
         foreach (string unset in runner.Environment.Where(pair => pair.Value == "(unset)").Select(pair => pair.Key).ToArray())

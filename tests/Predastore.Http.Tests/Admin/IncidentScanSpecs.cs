@@ -69,7 +69,7 @@ public sealed class IncidentScanSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Million_changes_should_be_one_burst_with_a_small_cursor()
     {
         var scan = new IncidentScan([]);

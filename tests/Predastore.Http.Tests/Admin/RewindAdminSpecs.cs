@@ -234,7 +234,7 @@ public sealed class RewindAdminSpecs : DoorSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Large_history_should_be_planned_and_purged_in_pages_and_its_restore_be_cancelled()
     {
         const int Keys = 5100;

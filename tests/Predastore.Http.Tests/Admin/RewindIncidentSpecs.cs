@@ -96,7 +96,7 @@ public sealed class RewindIncidentSpecs : DoorSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Partly_read_incident_should_have_no_undo()
     {
         await SendAsync([.. Enumerable.Repeat("PUT /one/p/a again", 1002)]);

@@ -17,7 +17,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Http.Tests.Admin;
 
 /// <summary>Signed rewind requests of the user ann, who may write one/team/ and has rewind:Restore on the bucket.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class TeamRestoreSpecs : DoorSpecs
 {
     private const string Objects = "arn:aws:s3:::one/";

@@ -1,13 +1,14 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Console;
 
 /// <summary>The web console: its files come to everybody, and everything else only to signed requests.</summary>
 public sealed partial class ConsoleSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(90);
 
     [Fact]
     public async Task Page_and_all_that_it_names_should_come_with_a_strict_policy()
@@ -51,7 +52,7 @@ public sealed partial class ConsoleSpecs(DoorFixture fixture) : IClassFixture<Do
     }
 
     [SkippableFact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public async Task Browser_should_show_the_form_to_sign_in()
     {
         await using var browser = new Browser(fixture.Door.Console.ToString(), "--ignore-certificate-errors", "--dump-dom");

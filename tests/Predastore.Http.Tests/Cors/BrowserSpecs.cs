@@ -10,7 +10,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Cors;
 
 /// <summary>A page in a real browser, on an origin of its own. Skipped where Chromium is not installed.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class BrowserSpecs(PolicyDoor door) : IClassFixture<PolicyDoor>
 {
     private const string Page = """

@@ -9,7 +9,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Door;
 
 /// <summary>A door that closes: every request that was sent is answered, and every client learns in time that it has to go elsewhere.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class DoorClosingSpecs : DoorSpecs
 {
     private const int Clients = 12;

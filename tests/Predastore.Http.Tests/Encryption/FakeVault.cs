@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Encryption;
 
@@ -84,7 +84,7 @@ internal sealed class FakeVault : IAsyncDisposable
 
     private JsonObject Make()
     {
-        string plain = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), text = $"vault:v1:{Convert.ToBase64String(RandomNumberGenerator.GetBytes(60))}";
+        string plain = Convert.ToBase64String(Noise.Next(32)), text = $"vault:v1:{Convert.ToBase64String(Noise.Next(60))}";
         _keys[text] = plain;
         return new JsonObject { ["plaintext"] = plain, ["ciphertext"] = text };
     }

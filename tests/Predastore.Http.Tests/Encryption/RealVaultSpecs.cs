@@ -8,6 +8,7 @@ namespace Predastore.Http.Tests.Encryption;
 public sealed class RealVaultSpecs
 {
     [SkippableFact]
+    [Trait("Tier", "Long")]
     public async Task Door_should_keep_its_token_alive_and_tell_the_faults_of_vault_apart()
     {
         using RealVault vault = await RealVault.StartAsync();

@@ -20,7 +20,7 @@ namespace Predastore.Http.Tests.Fuzz;
 /// <c>scripts/fuzz.sh</c> makes up new ones: PREDASTORE_FUZZ_SECONDS is the time of each target, or PREDASTORE_FUZZ_INPUTS the number of
 /// its inputs.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed partial class FuzzSpecs(ITestOutputHelper output)
 {
     private const int IterationsMin = 2_000;

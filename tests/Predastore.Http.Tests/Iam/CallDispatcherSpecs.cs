@@ -7,6 +7,7 @@ using Predastore.Http.Admin.Users;
 using Predastore.Http.Auth;
 using Predastore.Http.Tests.Admin;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 using static Predastore.Http.Tests.Iam.IamCast;
 
 namespace Predastore.Http.Tests.Iam;
@@ -18,7 +19,7 @@ public sealed class CallDispatcherSpecs : IAsyncLifetime
     private const string SetQuota = "quota/set {'account':'222222222222','bytes':1000}";
     private const string Continue = "HTTP/1.1 100 Continue\r\n\r\n";
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Timeout = WaitLimit.Seconds(20);
     private static readonly AccessKey Ann = new("ann-key", "the-secret-of-ann", WireDoor.Main.Account);
 
     private readonly TaskCompletionSource _streaming = new(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity.Ldap;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Iam;
 
@@ -12,7 +13,7 @@ public sealed class LdapTunnelSpecs
     [Fact]
     public async Task Only_the_connection_with_the_password_should_reach_the_directory()
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(WaitLimit.Seconds(60));
         CancellationToken cancel = timeout.Token;
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

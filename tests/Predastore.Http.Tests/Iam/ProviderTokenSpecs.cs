@@ -159,7 +159,7 @@ public sealed class ProviderTokenSpecs(IamDoor door) : IClassFixture<IamDoor>, I
     {
         try
         {
-            await tokens.VerifyAsync(WireDoor.Main.Account.Id, token, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+            await tokens.VerifyAsync(WireDoor.Main.Account.Id, token, CancellationToken.None).WaitAsync(WaitLimit.Seconds(30));
             return "";
         }
         catch (IamError error)

@@ -6,6 +6,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Identity.Providers;
 using Predastore.Http.Identity.Vault;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Iam;
 
@@ -145,7 +146,7 @@ public sealed class ProviderTrustSpecs(IamDoor door) : IClassFixture<IamDoor>
 
         using X509Certificate2 bare = request.Create(
             issuer?.SubjectName ?? request.SubjectName, X509SignatureGenerator.CreateForECDsa(signer ?? key),
-            DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(days), [1, .. RandomNumberGenerator.GetBytes(8)]);
+            DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(days), [1, .. Noise.Next(8)]);
         return bare.CopyWithPrivateKey(key);
     }
 }

@@ -9,6 +9,7 @@ using Predastore.Http.Auth;
 using Predastore.Http.Identity;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Iam;
 
@@ -78,8 +79,8 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
     [InlineData(After, Before)]
     public void Token_of_a_pair_of_sites_should_open_at_a_site_with_another_level(uint here, uint there)
     {
-        using var pair = new KeyWrap(RandomNumberGenerator.GetBytes(32), "pair");
-        using var other = new MasterKeys(new MasterKey(RandomNumberGenerator.GetBytes(MasterKey.SizeBytes)));
+        using var pair = new KeyWrap(Noise.Next(32), "pair");
+        using var other = new MasterKeys(new MasterKey(Noise.Next(MasterKey.SizeBytes)));
         Session session = SessionTokens.Seal(Masters, here, RootSession(TimeSpan.Zero), pair);
         Assert.Null(SessionTokens.Open(other, there, session.Token));
         Session opened = SessionTokens.Open(other, there, session.Token, pair)!;
@@ -108,7 +109,7 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
 
         async Task JoinAsync()
         {
-            ByteString key = ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, RandomNumberGenerator.GetBytes(32)));
+            ByteString key = ByteString.CopyFrom(Masters.Wrap(KeyPurpose.StoredSecret, Noise.Next(32)));
             var standby = new SiteState { ClusterId = key, Role = SiteRole.SiteStandby };
             await RunAsync(new() { PutRemote = new() { Name = "dr", Address = "http://127.0.0.1:1", Secret = key } });
             await RunAsync(new() { ChangeSite = new() { Lead = new() { Remote = "dr", Peer = standby, SessionKey = key } } });
@@ -121,7 +122,7 @@ public sealed class SessionTokenSpecs : IAsyncLifetime
     [Fact]
     public void Token_should_open_during_a_rotation_and_not_after_it()
     {
-        byte[] next = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+        byte[] next = Noise.Next(MasterKey.SizeBytes);
         using MasterKeys during = new(new MasterKey(next), new MasterKey(new byte[MasterKey.SizeBytes]));
         string token = SessionTokens.Seal(Masters, After, RootSession(TimeSpan.Zero)).Token;
         Assert.NotNull(SessionTokens.Open(during, After, token));

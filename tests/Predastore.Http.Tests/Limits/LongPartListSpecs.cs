@@ -7,7 +7,7 @@ namespace Predastore.Http.Tests.Limits;
 /// <summary>CompleteMultipartUpload with more checksums than a log entry holds. SDKs send one for each part by default.</summary>
 /// <remarks>They allocate much, so they never run beside the tests that measure what the process allocates.</remarks>
 [Collection(nameof(Security.SizeSpecs))]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class LongPartListSpecs : IAsyncLifetime
 {
     // Too many for an entry with SHA-512.

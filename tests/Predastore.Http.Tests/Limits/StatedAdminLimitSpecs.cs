@@ -9,7 +9,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Limits;
 
 /// <summary>The limits that the manual states for administration: each is accepted, and one more is refused.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class StatedAdminLimitSpecs : DoorSpecs
 {
     private IEnumerable<AdminAction> Rewind => new RewindAdmin(_door.Gate).Actions();

@@ -12,7 +12,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Limits;
 
 /// <summary>The limits that the manual states for requests: each is accepted, and one more is refused.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class StatedLimitSpecs(IamDoor iam) : IClassFixture<IamDoor>
 {
     private const long GiB = 1L << 30;

@@ -6,6 +6,7 @@ using Predastore.Http.Logs;
 using Predastore.Http.Protocol;
 using Predastore.Http.Settings;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Logs;
 
@@ -65,7 +66,7 @@ public sealed class BucketLogsSpecs
             return Task.CompletedTask;
         }, TimeSpan.Zero, NullLogger.Instance);
         logs.Add(Source, Day, new StringBuilder("1\n"));
-        Assert.Equal("1\n", await written.Task.WaitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal("1\n", await written.Task.WaitAsync(WaitLimit.Seconds(20)));
         await logs.DisposeAsync();
         Assert.Equal(0, logs.Dropped);
     }

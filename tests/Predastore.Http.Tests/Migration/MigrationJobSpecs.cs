@@ -4,6 +4,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
 using Predastore.Http.Tests.Wire;
 using Predastore.Simulation.Tests.Store;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Migration;
 
@@ -185,7 +186,7 @@ public sealed class MigrationJobSpecs
 
         await gateway.ChangeAsync(new ChangeMove { BytesPerSecond = 0 });
         gateway.Pass(TimeSpan.FromSeconds(1));
-        await filling.WaitAsync(TimeSpan.FromMinutes(1));
+        await filling.WaitAsync(WaitLimit.Seconds(60));
         Assert.Equal(0, (await gateway.RowAsync()).RemoteVersions);
     }
 

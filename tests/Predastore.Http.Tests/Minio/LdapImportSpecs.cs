@@ -12,7 +12,7 @@ using Predastore.Testing;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>Unusual imports of LDAP mappings and admin policies, and what an imported directory user may do.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class LdapImportSpecs : IAsyncLifetime, IDisposable
 {
     private static readonly AccessKey Alice = new("alice-key", "a-long-secret", WireDoor.Main.Account);

@@ -6,7 +6,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>The calls of mc with other keys than the root key.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class McCallerSpecs(IamDoor iam) : IClassFixture<IamDoor>
 {
     private const string Add = "PUT add-service-account", Secret = "a-long-secret";

@@ -14,7 +14,7 @@ using Predastore.Testing;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary><c>mc admin config</c>, with targets whose messages end in a list.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class McEventTargetSpecs : EventDoor
 {
     private const string Set = "PUT set-config-kv", Get = "GET get-config-kv", Reset = "DELETE del-config-kv";

@@ -12,7 +12,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>A remote target is a remote, which an administrator may have changed. The gateway is its own remote.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class McRemoteTargetSpecs : DoorSpecs
 {
     private const string Add = "PUT set-remote-target?bucket=photos";

@@ -8,7 +8,7 @@ using Predastore.Http.Requests.Rights;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>What the translation of a policy allows an administrator. In the statements, @ is the prefix of an S3 ARN.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MinioAdminPolicySpecs
 {
     [Theory]

@@ -74,7 +74,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Policy_should_allow_what_it_allowed_and_never_more()
     {
         int samples = 0, allowed = 0, stricter = 0;

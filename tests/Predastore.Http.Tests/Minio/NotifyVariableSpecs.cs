@@ -9,7 +9,7 @@ using Predastore.Http.Tests.Events;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary><c>MINIO_NOTIFY_*</c>. The variables are written without that prefix.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class NotifyVariableSpecs : EventDoor
 {
     private const string Webhook =

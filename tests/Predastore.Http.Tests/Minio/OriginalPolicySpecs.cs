@@ -7,7 +7,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Minio;
 
 /// <summary>MinIO's admin API returns the original of a policy only while it describes what is enforced.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class OriginalPolicySpecs(IamDoor iam) : IClassFixture<IamDoor>
 {
     private const string Reader =

@@ -2,13 +2,14 @@ using System.Net.Sockets;
 using System.Text;
 using Amazon.S3;
 using Predastore.Http.Tests.Door;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Operations;
 
 /// <summary>Expect: 100-continue on a bare socket: what the door says before it reads a body.</summary>
 public sealed class ExpectContinueSpecs : DoorSpecs
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(30);
 
     [Fact]
     public async Task Denied_request_should_be_refused_without_asking_for_its_body()

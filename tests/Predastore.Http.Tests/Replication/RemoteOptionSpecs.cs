@@ -26,7 +26,7 @@ using Predastore.Testing;
 namespace Predastore.Http.Tests.Replication;
 
 /// <summary>Session tokens, virtual-host addressing, requester pays and proxies. The gateway is its own remote.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RemoteOptionSpecs : DoorSpecs
 {
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
@@ -240,7 +240,7 @@ public sealed class RemoteOptionSpecs : DoorSpecs
 
     private async Task WriteAndReadAsync()
     {
-        byte[] bytes = RandomNumberGenerator.GetBytes(200_000);
+        byte[] bytes = Noise.Next(200_000);
         var whole = new PartRow { Size = (ulong)bytes.Length, Etag = Convert.ToHexStringLower(MD5.HashData(bytes)) };
         var name = new S3TargetObjectName(_bucket, "a b//../c");
         using var store = S3TargetStore.Open(await RowAsync(), _door.Gate.Masters, TimeProvider.System);

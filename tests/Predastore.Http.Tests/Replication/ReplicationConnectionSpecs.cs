@@ -6,12 +6,13 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Replication;
 using Predastore.Http.Replication;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Replication;
 
 public sealed class ReplicationConnectionSpecs : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(60);
 
     private readonly FakeTimeProvider _targetTime = new(DateTimeOffset.UtcNow), _sourceTime = new(DateTimeOffset.UtcNow);
     private readonly TaskCompletionSource _begun = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -29,7 +30,7 @@ public sealed class ReplicationConnectionSpecs : IAsyncLifetime
     [Fact]
     public async Task Large_body_should_arrive_and_a_refusal_should_be_heard_although_it_was_not_read()
     {
-        byte[] body = RandomNumberGenerator.GetBytes(20 << 20);
+        byte[] body = Noise.Next(20 << 20);
         _target.Answer = async from
             => new ReplicationResponse { Reached = ByteString.CopyFrom(await SHA256.HashDataAsync(from)) };
         Assert.Equal(SHA256.HashData(body), (await CallAsync(new MemoryStream(body), body.Length)).Reached);

@@ -12,7 +12,7 @@ namespace Predastore.Http.Tests.Reviews;
 /// Draws policies on every side, and sends real requests. None may be denied where the review says "yes" or names its prefix, and
 /// none may be allowed where it says "no", or "only" for other prefixes.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class DrawnReviewSpecs(ITestOutputHelper output) : ReviewDoor
 {
     private const int RoundsMin = 12, RoundsMax = 100, ChecksMin = 10;

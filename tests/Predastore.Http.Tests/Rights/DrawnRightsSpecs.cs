@@ -11,7 +11,7 @@ namespace Predastore.Http.Tests.Rights;
 /// the rows of the store, the explanation for administrators, and the literal reading of the rules. RIGHTS_DRAWS sets the number
 /// of draws, and RIGHTS_SEED the first seed.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class DrawnRightsSpecs(ITestOutputHelper output)
 {
     private const int DisagreementsShown = 5;

@@ -4,13 +4,14 @@ using System.Net.Sockets;
 using System.Text;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>No byte of a request body is ever read as a request, however the client or the server gives up on it.</summary>
 public sealed class AbandonedBodySpecs : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private WireDoor _door = null!;
 

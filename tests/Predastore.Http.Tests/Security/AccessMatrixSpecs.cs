@@ -5,7 +5,7 @@ using Predastore.Http.Tests.Wire;
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>Every route with every wrong claim in every payload mode: the right refusal, and nothing reaches the store.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class AccessMatrixSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     /// <summary>Fewer cases than this and somebody has taken routes, claims or modes out of the matrix.</summary>

@@ -1,15 +1,16 @@
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Security;
 
 /// <summary>A body that is not what its headers, chunks or trailers say is refused, and what was stored before stays.</summary>
 public sealed class BodySpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
-    private static readonly byte[] First = RandomNumberGenerator.GetBytes(9000);
-    private static readonly byte[] Second = RandomNumberGenerator.GetBytes(8500);
-    private static readonly byte[] Last = RandomNumberGenerator.GetBytes(77);
+    private static readonly byte[] First = Noise.Next(9000);
+    private static readonly byte[] Second = Noise.Next(8500);
+    private static readonly byte[] Last = Noise.Next(77);
 
     /// <summary>What an attacker, a broken client or a broken line makes of a chunked body.</summary>
     public static IEnumerable<object[]> Tampered =>

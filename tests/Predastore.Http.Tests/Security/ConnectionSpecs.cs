@@ -11,7 +11,7 @@ namespace Predastore.Http.Tests.Security;
 /// Clients that hold connections, send slowly, or stop: cut in time, each by the limit that is meant for it.
 /// A test shortens only that limit, and only after its setup. The defaults are pinned below.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ConnectionSpecs : IAsyncLifetime
 {
     private const int ConnectionsMax = 20;

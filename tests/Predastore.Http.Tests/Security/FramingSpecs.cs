@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text;
 using Predastore.Http.Server;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Security;
 
@@ -89,7 +90,7 @@ public sealed class FramingSpecs(DoorFixture fixture) : IClassFixture<DoorFixtur
 
     private async Task<string> ConverseAsync(string bytes)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(8));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(8));
         using var client = new TcpClient();
         await client.ConnectAsync(fixture.Door.Plain, limit.Token);
         NetworkStream stream = client.GetStream();

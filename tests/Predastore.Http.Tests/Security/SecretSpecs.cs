@@ -13,6 +13,7 @@ public sealed class SecretSpecs(DoorFixture fixture) : IClassFixture<DoorFixture
 
     /// <summary>Both refusals do the same HMACs: their fastest runs, which nothing disturbed, differ by less than one HMAC chain.</summary>
     [Fact]
+    [Trait("Tier", "Full")]
     public void S26_unknown_key_should_take_as_long_as_a_wrong_signature()
     {
         var authenticator = new Authenticator(new FixedAccounts([WireDoor.Main]), WireDoor.Region, TimeProvider.System);

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Security;
 
@@ -148,7 +149,7 @@ public sealed class SizeSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
     // The first answer, be it interim or not.
     private async Task<RawAnswer> ContinueAsync(S3Call call)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(10));
         using var client = new TcpClient();
         await client.ConnectAsync(fixture.Door.Plain, limit.Token);
         await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes(call.Head), limit.Token);

@@ -6,7 +6,7 @@ namespace Predastore.Http.Tests.Security;
 /// Never the wrong document: a request with a sub-resource either does what that sub-resource is for or is refused. It is never
 /// carried out as the plain request without it.
 /// </summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SubresourceSpecs(DoorFixture fixture) : IClassFixture<DoorFixture>
 {
     /// <summary>All that S3 knows on buckets and objects (Amazon S3 API reference), whether it is in the route table or not.</summary>

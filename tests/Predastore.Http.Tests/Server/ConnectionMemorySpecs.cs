@@ -6,6 +6,7 @@ using System.Runtime.InteropServices;
 using Predastore.Http.Server;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
@@ -16,7 +17,7 @@ public sealed class ConnectionMemorySpecs
     [InlineData(200)]
     public async Task Idle_connection_should_not_keep_the_blocks_of_its_last_response(int count)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(60));
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         using var client = new TcpClient();
         listener.Start();

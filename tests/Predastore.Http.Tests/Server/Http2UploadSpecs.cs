@@ -1,12 +1,13 @@
 using Predastore.Http.Tests.Door;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
 /// <summary>Uploads over HTTP/2 whose end nobody has announced, or that have none.</summary>
 public sealed class Http2UploadSpecs : DoorSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private protected override async Task SetUpAsync()
         => Assert.Equal(200, (await _door.Call("PUT", "/bucket").SendAsync()).Status);

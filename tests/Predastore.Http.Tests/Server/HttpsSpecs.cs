@@ -11,6 +11,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
@@ -19,7 +20,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
 {
     private const string Probe = "GET /_/health/live HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(60);
 
     private readonly string _sessionFile = Path.GetTempFileName();
     private WireDoor _door = null!;
@@ -51,7 +52,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
         {
             await Task.WhenAll(sizes.Select(async size =>
             {
-                S3Call put = Put with { Path = $"/bucket/{size}", Body = RandomNumberGenerator.GetBytes(size) };
+                S3Call put = Put with { Path = $"/bucket/{size}", Body = Noise.Next(size) };
                 using HttpRequestMessage upload = put.ToMessage(version);
                 upload.Content = new ByteArrayContent(put.Body);
                 using HttpResponseMessage stored = await client.SendAsync(upload);
@@ -244,7 +245,7 @@ public sealed class HttpsSpecs : IAsyncLifetime
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(isCa, false, 0, true));
         var signer = X509SignatureGenerator.CreateForRSA(key, RSASignaturePadding.Pkcs1);
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        return request.Create(issuer, signer, now.AddDays(-1), now.AddDays(1), [1, .. RandomNumberGenerator.GetBytes(8)]);
+        return request.Create(issuer, signer, now.AddDays(-1), now.AddDays(1), [1, .. Noise.Next(8)]);
     }
 
     private static async Task<string> ReadToEndAsync(Stream stream)

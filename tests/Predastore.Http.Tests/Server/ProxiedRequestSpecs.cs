@@ -6,6 +6,7 @@ using System.Text;
 using Predastore.Http.Server;
 using Predastore.Http.Tests.Wire;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
@@ -37,7 +38,7 @@ public sealed class ProxiedRequestSpecs(DoorFixture fixture) : IClassFixture<Doo
             await tls.WriteAsync(piece);
 
         using var reader = new StreamReader(tls);
-        Assert.StartsWith("HTTP/1.1 200", await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.StartsWith("HTTP/1.1 200", await reader.ReadToEndAsync().WaitAsync(WaitLimit.Seconds(30)));
     }
 
     [Theory]

@@ -5,7 +5,7 @@ using Predastore.Http.Tests.Wire;
 
 namespace Predastore.Http.Tests.Server;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RefusalLogSpecs
 {
     [Theory]

@@ -4,13 +4,14 @@ using Amazon.S3;
 using Amazon.S3.Model;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Predastore.Http.Tests.Wire;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
 /// <summary>What the door counts of its requests.</summary>
 public sealed class S3MetricsSpecs : IAsyncLifetime
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(20);
 
     private WireDoor _door = null!;
 

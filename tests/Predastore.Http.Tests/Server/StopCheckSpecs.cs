@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Http.Admin;
 using Predastore.Http.Server;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Server;
 
@@ -18,7 +19,7 @@ public sealed class StopCheckSpecs
             Task<bool[]> answers = Task.WhenAll(Enumerable.Range(0, 100).Select(_ => check.IsStoppableAsync()));
             time.Advance(TimeSpan.FromSeconds(10));
 
-            Assert.DoesNotContain(true, await answers.WaitAsync(TimeSpan.FromSeconds(30)));
+            Assert.DoesNotContain(true, await answers.WaitAsync(WaitLimit.Seconds(30)));
             Assert.Equal(round, node.Asked);
         }
     }

@@ -3,13 +3,14 @@ using Predastore.Actors.Stores;
 using Predastore.Actors.Transfers;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Transfers;
 
 /// <summary>The leader 1 and the workers 2 and 3, with the real protocol of the data plane. Node 2 has the first turn.</summary>
 internal sealed class ThreeNodes : IAsyncDisposable
 {
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Limit = WaitLimit.Seconds(60);
 
     private const uint Kind = 70;
 

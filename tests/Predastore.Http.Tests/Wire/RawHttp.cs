@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Wire;
 
@@ -24,7 +25,7 @@ public sealed record RawAnswer(int Status, IReadOnlyDictionary<string, string> H
 /// <summary>HTTP/1.1 as bytes on a socket: no client library would send what these tests send.</summary>
 internal static class RawHttp
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(30);
 
     public static Task<RawAnswer> SendAsync(IPEndPoint door, string head, byte[] body)
         => SendAsync(door, [.. Encoding.Latin1.GetBytes(head), .. body]);

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using Predastore.Testing;
 
 namespace Predastore.Http.Tests.Wire;
 
@@ -87,7 +88,7 @@ internal sealed class RawHttp2 : IAsyncDisposable
 
     private async Task<int> StatusAsync()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(20));
         byte[] head = new byte[9];
         while (await Stream.ReadAtLeastAsync(head, head.Length, throwOnEndOfStream: false, limit.Token) == head.Length)
         {

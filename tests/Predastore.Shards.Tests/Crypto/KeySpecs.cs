@@ -1,5 +1,5 @@
-using System.Security.Cryptography;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Crypto;
@@ -57,7 +57,7 @@ public sealed class KeySpecs
         byte[] room = new byte[KeyWrap.SecretBytesMax];
         for (int length = 1; length <= KeyWrap.SecretBytesMax; length++)
         {
-            byte[] secret = RandomNumberGenerator.GetBytes(length);
+            byte[] secret = Noise.Next(length);
             Assert.Equal(length, wrap.Unwrap(wrap.Wrap(secret), room));
             Assert.Equal(secret, room[..length]);
         }

@@ -1,4 +1,5 @@
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Disk;
@@ -39,7 +40,7 @@ public abstract class DiskConformance
     [Fact]
     public void Used_bytes_should_leave_out_holes()
     {
-        byte[] noise = System.Security.Cryptography.RandomNumberGenerator.GetBytes(256 << 10);
+        byte[] noise = Noise.Next(256 << 10);
         Disk.CreateDirectory(At("inner"));
         Fill("inner/.hidden", noise);
         Fill("a", noise);

@@ -8,7 +8,7 @@ namespace Predastore.Shards.Tests.Disk;
 
 public sealed class DiskThreadsSpecs : IDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(60);
 
     private readonly FakeTimeProvider _time = new();
     private readonly TaskCompletionSource _released = new();

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -87,7 +88,7 @@ public sealed class RocksKvSpecs : OrderedKvConformance, IDisposable
             at += 7 + BinaryPrimitives.ReadUInt16LittleEndian(bytes.AsSpan(at + 4));
         bytes[at + 6] ^= 4;
         File.WriteAllBytes(path, bytes);
-        var e = await Assert.ThrowsAsync<KvException>(() => Task.Run(() => Factory.Open(copy, new OrderedKvOptions())).WaitAsync(TimeSpan.FromSeconds(20)));
+        var e = await Assert.ThrowsAsync<KvException>(() => Task.Run(() => Factory.Open(copy, new OrderedKvOptions())).WaitAsync(WaitLimit.Seconds(20)));
         Assert.Equal(KvFailure.Damaged, e.Failure);
     }
 

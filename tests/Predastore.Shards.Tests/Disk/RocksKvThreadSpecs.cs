@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -11,7 +12,7 @@ public sealed class RocksKvThreadSpecs : FolderSpecs
 {
     private const int NamesTaken = 50;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(60);
 
     private readonly RocksKvFactory _factory = new();
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -11,7 +12,7 @@ namespace Predastore.Shards.Tests.Disk;
 public sealed partial class RocksUpkeepSpecs : IDisposable
 {
     private const int Rows = 60_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(30);
     private static readonly OrderedKvOptions Options = new(WriteAheadLog: false);
 
     private readonly TemporaryFolder _folder = new();

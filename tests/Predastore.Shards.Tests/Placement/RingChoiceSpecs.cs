@@ -2,6 +2,7 @@ using CsCheck;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Placement;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests.Placement;
 
@@ -12,7 +13,7 @@ public sealed class RingChoiceSpecs
     {
         Gen.Select(
             Gen.Select(Gen.Int[0, 2], Gen.Int[0, 3], Gen.Int[0, 1]).Array[1, 14], Gen.Byte.Array[32], Gen.Int[0, 15], Gen.Int)
-            .Sample((places, hash, count, away) =>
+            .Seeded().Sample((places, hash, count, away) =>
             {
                 var ring = new Ring(
                     places.Select((at, i) => new RingMember((uint)i + 1, (uint)at.Item3, $"h{at.Item2}", $"z{at.Item1}", 0.05)));

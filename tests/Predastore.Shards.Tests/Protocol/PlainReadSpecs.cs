@@ -15,7 +15,7 @@ public sealed class PlainReadSpecs : IShardService, IAsyncLifetime, IDisposable
     private const int ShardBytes = 9_000_000;
     private const int FirstExtentBytes = 5_000_001;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
     private static readonly byte[] Shard = ShardCluster.Bytes(1, ShardBytes);
 
     private readonly TemporaryFolder _folder = new();

@@ -2,6 +2,7 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Transport;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Protocol;
@@ -9,7 +10,7 @@ namespace Predastore.Shards.Tests.Protocol;
 /// <summary>Client and server over every kind of transport.</summary>
 public sealed class ShardClientSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     public static TheoryData<TransportKind> Kinds => TransportHarness.Kinds;
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Transport;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Protocol;
@@ -11,7 +12,7 @@ public sealed class ShardPatienceSpecs
 {
     // More than a writer gathers before it sends.
     private const int GatheredBytes = 8 * ProtocolLimits.DataFrameBytes;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     public static TheoryData<TransportKind> Kinds => TransportHarness.Kinds;
 

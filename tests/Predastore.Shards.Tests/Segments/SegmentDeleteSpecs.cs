@@ -1,5 +1,6 @@
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using static Predastore.Shards.Tests.Segments.StoreFixture;
 
 namespace Predastore.Shards.Tests.Segments;
@@ -19,7 +20,7 @@ public sealed class SegmentDeleteSpecs : ModelledStore
             if (++writes != 2)
                 return null;
             commit.Start(TaskScheduler.Default);
-            return began.Wait(TimeSpan.FromSeconds(30)) ? null : new IOException("the commit waits");
+            return began.Wait(WaitLimit.Seconds(30)) ? null : new IOException("the commit waits");
         };
 
         Assert.Equal((DeleteOutcome.Deleted, true), (Store.Delete(Key(1)), began.IsSet));

@@ -1,6 +1,7 @@
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 using static Predastore.Shards.Tests.Segments.StoreFixture;
@@ -59,11 +60,11 @@ public sealed class SegmentFaultSpecs : ModelledStore
             if (c.Kind != DiskCallKind.Sync || Interlocked.Increment(ref syncs) > 1)
                 return null;
             entered.Set();
-            release.Wait(TimeSpan.FromSeconds(20));
+            release.Wait(WaitLimit.Seconds(20));
             return new IOException("EIO");
         };
         var compaction = Task.Run(() => store.CompactStep(1 << 20));
-        Assert.True(entered.Wait(TimeSpan.FromSeconds(20)));
+        Assert.True(entered.Wait(WaitLimit.Seconds(20)));
         var commit = Task.Run(() => store.Commit(writer, content));
         await Task.WhenAny(commit, Task.Delay(300));
         release.Set();

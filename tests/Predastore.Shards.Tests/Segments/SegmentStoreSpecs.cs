@@ -2,6 +2,7 @@ using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 using static Predastore.Shards.Tests.Segments.StoreFixture;
@@ -232,8 +233,8 @@ public sealed class SegmentStoreSpecs : IDisposable
             }
         }
         await end.CancelAsync();
-        await Task.WhenAll(readers).WaitAsync(TimeSpan.FromSeconds(30));
-        var copied = await compaction.WaitAsync(TimeSpan.FromSeconds(30));
+        await Task.WhenAll(readers).WaitAsync(WaitLimit.Seconds(30));
+        var copied = await compaction.WaitAsync(WaitLimit.Seconds(30));
         Assert.True(copied > 0, $"copied {copied}, {_store.Stats()}");
         Assert.True(reads > 0);
         _store.Dispose();

@@ -1,5 +1,6 @@
 using Predastore.Shards.Disk;
 using Predastore.Shards.Segments;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using static Predastore.Shards.Tests.Segments.StoreFixture;
 
@@ -9,7 +10,7 @@ public sealed class ShardCollectorSpecs : FolderSpecs
 {
     private const int Frame = 263_680;
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Limit = WaitLimit.Seconds(60);
     private static readonly byte[] Bytes = Content(1, 16 * Frame);
 
     private readonly FaultDisk _disk = new(new FileDisk());

@@ -2,6 +2,7 @@ using System.Net;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Tests.Protocol;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
@@ -102,7 +103,7 @@ public sealed class ClusterTransportSpecs : IAsyncLifetime
 
         var client = new ShardClient(transport);
         var peer = new Peer(1, "127.0.0.1", endpoint.Port);
-        await Assert.ThrowsAnyAsync<IOException>(async () => await client.PingAsync(peer).AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
+        await Assert.ThrowsAnyAsync<IOException>(async () => await client.PingAsync(peer).AsTask().WaitAsync(WaitLimit.Seconds(10)));
         Assert.NotNull(Assert.Single(transport.Status()).LastError);
 
         await using ClusterListener again = await ClusterListener.StartAsync(endpoint, _one, preference, new ShardServer(_service).HandleAsync);
@@ -135,9 +136,9 @@ public sealed class ClusterTransportSpecs : IAsyncLifetime
         await using ClusterTransport transport = Dialer(TransportPreference.Tls);
         await using ShardUpload upload = await new ShardClient(transport).PutShardAsync(PeerOf(listener), ShardCluster.NewPut(new Random(1)));
         Task accepted = upload.WaitAcceptedAsync().AsTask();
-        await begun.Task.WaitAsync(TimeSpan.FromSeconds(10));
-        await listener.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(10));
-        await Assert.ThrowsAnyAsync<IOException>(() => accepted.WaitAsync(TimeSpan.FromSeconds(10)));
+        await begun.Task.WaitAsync(WaitLimit.Seconds(10));
+        await listener.DisposeAsync().AsTask().WaitAsync(WaitLimit.Seconds(10));
+        await Assert.ThrowsAnyAsync<IOException>(() => accepted.WaitAsync(WaitLimit.Seconds(10)));
         gate.SetResult();
     }
 
@@ -156,13 +157,13 @@ public sealed class ClusterTransportSpecs : IAsyncLifetime
     private static async Task PingAsync(ClusterTransport transport, ClusterListener listener, int times)
     {
         var client = new ShardClient(transport);
-        for (int i = 0; i < times; i++) await client.PingAsync(PeerOf(listener)).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        for (int i = 0; i < times; i++) await client.PingAsync(PeerOf(listener)).AsTask().WaitAsync(WaitLimit.Seconds(10));
     }
 
     private static async Task UntilAnsweredAsync(ClusterTransport transport, ClusterListener listener, Func<bool> asWanted)
     {
         var client = new ShardClient(transport);
-        DateTime limit = DateTime.UtcNow.AddSeconds(15);
+        DateTime limit = DateTime.UtcNow + WaitLimit.Seconds(15);
         while (true)
         {
             try

@@ -17,7 +17,7 @@ namespace Predastore.Shards.Tests.Transport;
 /// <summary>Strangers at the shard port: refused, and the node serves its peers on.</summary>
 public sealed class ListenerNegativeSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private readonly MemoryShardService _service = new();
     private readonly ConcurrentQueue<string> _refused = new();
@@ -173,12 +173,13 @@ public sealed class ListenerNegativeSpecs
     [Fact]
     public async Task Silent_strangers_beyond_the_bound_should_be_closed_at_once()
     {
-        await using TransportHarness harness = Start(TransportKind.Tls, new TransportOptions { HandshakesPerListenerMax = 4 });
+        var options = new TransportOptions { HandshakesPerListenerMax = 4, HandshakeTimeout = TimeSpan.FromHours(1) };
+        await using TransportHarness harness = Start(TransportKind.Tls, options);
         var silent = new List<Socket>();
         try
         {
             for (int i = 0; i < 12; i++) silent.Add(await ConnectAsync(harness));
-            using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+            using var limit = new CancellationTokenSource(WaitLimit.Seconds(3));
             Assert.Equal(8, await Task.WhenEach(silent.Select(s => (Task)ReadToEndAsync(s))).Take(8).CountAsync(limit.Token));
         }
         finally

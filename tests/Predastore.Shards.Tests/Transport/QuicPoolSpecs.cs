@@ -8,7 +8,7 @@ namespace Predastore.Shards.Tests.Transport;
 
 public sealed class QuicPoolSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(60);
 
     // The clock stands still, so no connection becomes suspect.
     private readonly TransportOptions _options = new() { Time = new FakeTimeProvider(), DialTimeout = Patience };

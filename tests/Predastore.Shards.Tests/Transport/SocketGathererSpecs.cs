@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests.Transport;
 
@@ -34,7 +34,7 @@ public sealed class SocketGathererSpecs : IDisposable
     [Fact]
     public async Task Large_response_should_take_little_more_memory_than_its_size()
     {
-        byte[] sent = RandomNumberGenerator.GetBytes(5_000_000), received = new byte[sent.Length];
+        byte[] sent = Noise.Next(5_000_000), received = new byte[sent.Length];
         byte[][] records = [.. sent.Chunk(16_406)];
         for (int round = 0; round < 2; round++)
         {

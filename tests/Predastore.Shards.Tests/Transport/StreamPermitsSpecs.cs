@@ -1,5 +1,6 @@
 using System.Net;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
@@ -21,7 +22,7 @@ public sealed class StreamPermitsSpecs
         await using var harness = new TransportHarness(kind, WaitAsync, One);
         await using ITransportStream held = await harness.Transport.OpenAsync(harness.Peer, CancellationToken.None);
         TransportException error = await Assert.ThrowsAsync<TransportException>(
-            () => harness.Transport.OpenAsync(harness.Peer, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+            () => harness.Transport.OpenAsync(harness.Peer, CancellationToken.None).AsTask().WaitAsync(WaitLimit.Seconds(20)));
         Assert.True(error.Busy, error.Message);
     }
 
@@ -41,7 +42,7 @@ public sealed class StreamPermitsSpecs
         for (int i = 0; i < 3; i++)
         {
             TransportException error = await Assert.ThrowsAsync<TransportException>(
-                () => transport.OpenAsync(peer, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+                () => transport.OpenAsync(peer, CancellationToken.None).AsTask().WaitAsync(WaitLimit.Seconds(20)));
             Assert.True(error.Busy, error.Message);
         }
 

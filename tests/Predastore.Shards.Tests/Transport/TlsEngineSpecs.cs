@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Shards.Tests.Transport;
 
 /// <summary>Connections between nodes behave the same with either TLS engine at either end.</summary>
 public sealed class TlsEngineSpecs : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(60);
     private static readonly TransportOptions Options = new() { DialTimeout = Patience, HandshakeTimeout = Patience };
     private static readonly TlsEngine[] All = LibSsl.IsPresent ? Enum.GetValues<TlsEngine>() : [TlsEngine.SslStream];
 

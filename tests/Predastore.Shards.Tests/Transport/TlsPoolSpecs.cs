@@ -3,13 +3,14 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Shards.Tests.Transport;
 
 public sealed class TlsPoolSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
     private static readonly TransportOptions Patient = new() { DialTimeout = Patience, HandshakeTimeout = Patience };
 
     private static readonly StreamHandler Answer = async (stream, _, cancel) =>

@@ -4,7 +4,7 @@ namespace Predastore.Simulation.Tests.Goals;
 
 /// <summary>The times to recover, exactly, because virtual time does not depend on the machine.</summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RecoveryGoalSpecs(ITestOutputHelper output)
 {
     [Fact]

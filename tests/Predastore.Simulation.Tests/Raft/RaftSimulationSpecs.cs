@@ -9,12 +9,12 @@ namespace Predastore.Simulation.Tests.Raft;
 public sealed class RaftSimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 100;
-    private const int SeedsInCi = 400;
+    private const int SeedsInFullTier = 400;
 
     [Fact]
     public void Group_should_keep_its_invariants_under_trouble_and_work_again_after_it()
     {
-        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInFullTier);
         output.WriteLine($"Seeds of Raft groups: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
         (long acknowledged, long reads, long old) = (0, 0, 0);

@@ -8,7 +8,7 @@ namespace Predastore.Simulation.Tests.Reconciliation;
 [Collection("seeds")]
 public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 5, SeedsInCi = 150;
+    private const int SeedsInTests = 5, SeedsInFullTier = 150;
 
     private static readonly string[] Scenarios =
     [
@@ -22,7 +22,7 @@ public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
     [Fact]
     public void Reconciler_should_lose_nothing_and_converge()
     {
-        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInFullTier);
         ConcurrentDictionary<string, int> seen = [];
         (int seeds, ulong digest) = range.Run(seed =>
         {
@@ -33,23 +33,24 @@ public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
             return simulation.World.Committed.Aggregate((ulong)simulation.World.Now, (sum, entry) => (31 * sum) + entry.Term);
         }, seed => $"-m {seed} {seed}", SeedRunner.Until);
         output.WriteLine($"{seeds} seeds of {range}, digest {digest:x16}: {string.Join(", ", seen.OrderBy(one => one.Value))}");
-        Assert.Empty(seeds < SeedsInCi ? [] : Scenarios.Except(seen.Keys));
+        Assert.Empty(seeds < SeedsInFullTier ? [] : Scenarios.Except(seen.Keys));
     }
 
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Gate")]
     [InlineData(ReconcilerBug.QuarantineWithoutQuorum, "the quorum is lost")]
     [InlineData(ReconcilerBug.NewReplicaKeepsItsVote, "a committed entry is lost")]
     [InlineData(ReconcilerBug.VoterRemovedFirst, "before its successor voted")]
     [InlineData(ReconcilerBug.StaleLearnerKept, "no convergence")]
     [InlineData(ReconcilerBug.DeadHostKeepsReplica, "too few voters work")]
     [InlineData(ReconcilerBug.StaleMirrorVotes, "a committed entry is lost")]
-    public void Planted_bug_should_be_found(ReconcilerBug bug, string finding)
+    public void Planted_bug_should_be_found(ReconcilerBug bug, string finding, int hint = 1)
     {
-        int first = Enumerable.Range(1, 300).FirstOrDefault(
+        int first = Enumerable.Range(hint, 300).FirstOrDefault(
             seed => Record.Exception(new ReconcilerSimulation((ulong)seed, bug).Run) is InvariantException found
                 && found.Message.Contains(finding, StringComparison.Ordinal));
         Assert.NotEqual(0, first);
+        output.WriteLine($"{bug} is found by seed {first}");
         new ReconcilerSimulation((ulong)first, ReconcilerBug.None).Run();
     }
 }

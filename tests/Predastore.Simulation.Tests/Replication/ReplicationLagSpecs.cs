@@ -10,7 +10,7 @@ namespace Predastore.Simulation.Tests.Replication;
 public sealed class ReplicationLagSpecs(ITestOutputHelper output)
 {
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Slow_heartbeat_should_not_delay_the_writes_of_a_busy_stream()
     {
         long[] usual = Run().LagsMs, slow = Run(heartbeatDelayMs: 3_000).LagsMs;
@@ -31,7 +31,7 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Overloaded_source_should_read_each_version_once_and_exchange_no_tokens()
     {
         Measured slow = Run(storeStepMs: 120);

@@ -7,11 +7,11 @@ namespace Predastore.Simulation.Tests.Replication;
 
 /// <summary>Fresh seeds of two clusters. <c>PREDA_SEED=n</c> runs one, and shrinks it if it fails.</summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 8;
-    private const int SeedsInCi = 16;
+    private const int SeedsInFullTier = 16;
 
     [Fact]
     public void Two_clusters_should_keep_their_recovery_point_under_trouble_and_agree_after_it()
@@ -22,7 +22,7 @@ public sealed class ReplicationSimulationSpecs(ITestOutputHelper output)
             return;
         }
 
-        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInFullTier);
         output.WriteLine($"Seeds of two clusters: {range}");
         (TimeSpan before, int brought, int rejoins) = (Environment.CpuUsage.TotalTime, 0, 0);
         (int seeds, ulong digest) = range.Run(seed =>

@@ -9,7 +9,7 @@ namespace Predastore.Simulation.Tests.Replication;
 /// timing can empty a test. The checkers judge every command, as in a random run.
 /// </summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ScenarioSpecs
 {
     private const string Source = "photos", Target = "copies", Key = "k";

@@ -8,7 +8,7 @@ namespace Predastore.Simulation.Tests.Rewind;
 [Collection("seeds")]
 public sealed class RewindSimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 5, SeedsForCommonEvents = 20, SeedsInCi = 50, SeedsInLongRun = 1_000;
+    private const int SeedsInTests = 5, SeedsForCommonEvents = 20, SeedsInFullTier = 50, SeedsInLongRun = 1_000;
 
     private static readonly string[] CommonEvents =
     [
@@ -25,11 +25,14 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
     ];
 
     [Fact]
-    public void History_should_equal_the_model_until_it_expires()
+    public void History_should_equal_the_model_until_it_expires() => Run(SeedRange.Choose(SeedsInTests, SeedsInFullTier));
+
+    [Fact]
+    [Trait("Tier", "Long")]
+    public void Long_run_should_reach_the_rare_events_too() => Run(SeedRange.Choose(SeedsInLongRun, SeedsInLongRun));
+
+    private void Run(SeedRange range)
     {
-        SeedRange range = SeedRunner.Number("CHAOS_LONG") == 1
-            ? SeedRange.Choose(SeedsInLongRun, SeedsInLongRun)
-            : SeedRange.Choose(SeedsInTests, SeedsInCi);
         output.WriteLine($"Seeds of rewind: {range}");
         var reached = new ConcurrentBag<string>();
         TimeSpan before = Environment.CpuUsage.TotalTime;

@@ -11,7 +11,7 @@ namespace Predastore.Simulation.Tests.Store;
 public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
 {
     private const int SeedsInTests = 12;
-    private const int SeedsInCi = 32;
+    private const int SeedsInFullTier = 32;
 
     [Fact]
     public void Cluster_should_keep_what_it_acknowledged_under_trouble_and_converge_after_it()
@@ -22,7 +22,7 @@ public sealed class ClusterSimulationSpecs(ITestOutputHelper output)
             return;
         }
 
-        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInFullTier);
         output.WriteLine($"Seeds of clusters: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
         (long definite, long all, long undecided, long flips, long converted, long staged) = (0, 0, 0, 0, 0, 0);

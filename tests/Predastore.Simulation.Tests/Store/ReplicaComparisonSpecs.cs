@@ -3,7 +3,7 @@ using Xunit;
 namespace Predastore.Simulation.Tests.Store;
 
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicaComparisonSpecs
 {
     [Fact]

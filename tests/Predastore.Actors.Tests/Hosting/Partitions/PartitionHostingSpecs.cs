@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Predastore.Actors.Tests.Hosting.Partitions;
 
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class PartitionHostingSpecs
 {
     private sealed class SingletonKey;

@@ -5,13 +5,14 @@ using Akka.TestKit.Xunit2;
 using Predastore.Actors.Hosting.Partitions;
 using Predastore.Actors.Hosting.Partitions.Wire;
 using Predastore.Actors.Tests.Serialization;
+using Predastore.Testing;
 using Xunit;
 
 namespace Predastore.Actors.Tests.Hosting.Partitions;
 
 public sealed class PartitionKeeperSpecs() : TestKit(StrictMessages.Setup("akka.loglevel = ERROR", PartitionProtocol.Messages))
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private static readonly PartitionTimes Quick = new(
         TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(20));

@@ -8,7 +8,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft.History;
 
 /// <summary>Whole replicas: one of them returns after the others have cut their journals.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class CatchUpSpecs
 {
     private const int Lines = 100;

@@ -1,5 +1,6 @@
 using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -10,7 +11,7 @@ public sealed class JournalEndSpecs : FolderSpecs
 {
     private const int Events = 20;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private string Folder => Path.Combine(Temp.Path, "journal");
 

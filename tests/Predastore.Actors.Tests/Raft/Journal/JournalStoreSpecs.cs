@@ -1,5 +1,6 @@
 using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -8,7 +9,7 @@ namespace Predastore.Actors.Tests.Raft.Journal;
 public sealed class JournalStoreSpecs : FolderSpecs
 {
     private const string Folder = "/journal";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(20);
 
     private readonly MemoryKvFactory _factory = new();
 

@@ -7,6 +7,7 @@ using Akka.TestKit.Xunit2;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Journal;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
 
@@ -15,7 +16,7 @@ namespace Predastore.Actors.Tests.Raft.Journal;
 /// <summary>A disk that stalls while a replica reads its journal, with a clock of the test.</summary>
 public sealed class SlowRecoverySpecs : TestKit
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Patience = WaitLimit.Seconds(30);
 
     private readonly TemporaryFolder _folder;
     private readonly StallingFactory _databases;

@@ -7,7 +7,7 @@ using Xunit;
 namespace Predastore.Actors.Tests.Raft.Mirror;
 
 /// <summary>Each start and each move of <see cref="MirroredReplica"/> checks that it has all acknowledged numbers.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class ReplicaMirrorSpecs : IDisposable
 {
     private readonly MirroredReplica _replica = new();

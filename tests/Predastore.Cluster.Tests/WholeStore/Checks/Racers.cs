@@ -45,7 +45,7 @@ internal sealed class Racers
     {
         await StopAsync();
         for (int key = 0; key < Keys * (1 + (_requests / RequestsPerRound)); key++)
-            await ReadAsync(Random.Shared, $"{_prefix}/{key / Keys}/{key % Keys}");
+            await ReadAsync(Seeded.From(key), $"{_prefix}/{key / Keys}/{key % Keys}");
         if (_history.Judge() is { } wrong)
             throw new Finding("a history is not linearizable", wrong);
         Finding.Unless(_history.Undecided == 0, "a history is undecided", () => $"{_history.Undecided} keys of {_prefix}");

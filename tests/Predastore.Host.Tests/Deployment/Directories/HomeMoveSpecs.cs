@@ -13,7 +13,7 @@ public sealed class HomeMoveSpecs : FolderSpecs
     private string[] Homes => [Temp["from"], Temp["to"]];
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Move_should_finish_after_a_crash_at_each_step_and_never_leave_the_replica_twice()
     {
         int steps = 0;

@@ -7,18 +7,21 @@ using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Server;
 using Predastore.Shards.Transport;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deployment.Joining;
 
 /// <summary>Only a host with the right credential, and with a direct TLS connection, gets a request through.</summary>
-public sealed class PeerChannelSpecs : IPeerService
+public sealed class PeerChannelSpecs : IPeerService, IDisposable
 {
     private readonly ClusterAuthority _authority = ClusterAuthority.CreateRandom();
-    private readonly string _prefix = $"127.9.{Random.Shared.Next(256)}.";
+    private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly JoinToken _token;
     private int _requests;
 
     public PeerChannelSpecs() => _token = JoinToken.Issue(_authority, "id", DateTimeOffset.UtcNow);
+
+    public void Dispose() => _network.Dispose();
 
     [Fact]
     public async Task Token_should_work_only_with_its_own_expiry_secret_and_ca()
@@ -37,16 +40,16 @@ public sealed class PeerChannelSpecs : IPeerService
     [Fact]
     public async Task Proxy_that_terminates_tls_should_get_no_request_through()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var limit = new CancellationTokenSource(WaitLimit.Seconds(60));
         await using PeerListener listener = await PeerListener.StartAsync(At(1), this, limit.Token);
-        using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_prefix + 2), PeerPorts.Default.Membership));
+        using Socket proxy = TcpPorts.Listen(new IPEndPoint(IPAddress.Parse(_network.Host(2)), PeerPorts.Default.Membership));
         using ClusterTrust other = ClusterAuthority.CreateRandom().Listener.Trust;
         Task<PeerResponse> asked = new PeerClient(_token.Credential()).AskAsync(At(2), new(), limit.Token);
 
         await using var front = new SslStream(new NetworkStream(await proxy.AcceptAsync(limit.Token), ownsSocket: true));
         await front.AuthenticateAsServerAsync(
             new SslServerAuthenticationOptions { ServerCertificate = other.Certificate }, limit.Token);
-        using var tcp = new TcpClient(_prefix + 1, PeerPorts.Default.Membership);
+        using var tcp = new TcpClient(_network.Host(1), PeerPorts.Default.Membership);
         await using var back = new SslStream(tcp.GetStream(), false, (_, certificate, _, _) => certificate is not null);
         await back.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "any" }, limit.Token);
         _ = Task.WhenAll(front.CopyToAsync(back, limit.Token), back.CopyToAsync(front, limit.Token));
@@ -66,5 +69,5 @@ public sealed class PeerChannelSpecs : IPeerService
         return Task.FromResult(new PeerResponse("served"));
     }
 
-    private HostPort At(int host) => new(_prefix + host, PeerPorts.Default.Membership);
+    private HostPort At(int host) => new(_network.Host(host), PeerPorts.Default.Membership);
 }

@@ -3,6 +3,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Shards.Crypto;
+using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deployment.Keys;
 
@@ -11,7 +12,7 @@ public sealed class KeyOrderSpecs : IDisposable
 {
     private readonly TempFolder _temp = new();
     private readonly ECDiffieHellman _node = KeyOrder.NewExchange();
-    private readonly byte[] _old = RandomNumberGenerator.GetBytes(32), _next = RandomNumberGenerator.GetBytes(32);
+    private readonly byte[] _old = Noise.Next(32), _next = Noise.Next(32);
 
     [Fact]
     public void Envelope_should_need_both_the_current_master_key_and_the_key_of_its_receiver()
@@ -47,7 +48,7 @@ public sealed class KeyOrderSpecs : IDisposable
     [Fact]
     public void Edits_should_follow_a_link_and_keep_keys_that_were_not_saved()
     {
-        byte[] unsaved = RandomNumberGenerator.GetBytes(32);
+        byte[] unsaved = Noise.Next(32);
         PrivateFile.WriteNew(_temp["safe"], [.. _old, .. unsaved]);
         PrivateFile.WriteNew(_temp["copy"], _old);
         File.CreateSymbolicLink(_temp["link"], _temp["safe"]);
@@ -97,7 +98,7 @@ public sealed class KeyOrderSpecs : IDisposable
     [Fact]
     public void Full_key_file_should_get_no_key_that_would_keep_the_node_from_starting()
     {
-        byte[] full = [.. _old, .. RandomNumberGenerator.GetBytes(32 * (MasterKeys.KeysMax - 1))];
+        byte[] full = [.. _old, .. Noise.Next(32 * (MasterKeys.KeysMax - 1))];
         PrivateFile.WriteNew(_temp["full"], full);
 
         Assert.Throws<MasterKeyException>(() => new MasterKeyFiles([_temp["full"]], []).Add([_next], RawKeys.IdOf(_old)));

@@ -1,9 +1,9 @@
-using System.Security.Cryptography;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Shards.Crypto;
 using Predastore.Shards.Disk;
+using Predastore.Testing;
 using Predastore.Testing.Disk;
 
 namespace Predastore.Host.Tests.Deployment.Keys;
@@ -13,7 +13,7 @@ public sealed class RedundantKeysSpecs : IDisposable
 {
     private readonly TempFolder _temp = new();
     private readonly Guid _cluster = Guid.NewGuid();
-    private readonly byte[] _key = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+    private readonly byte[] _key = Noise.Next(MasterKey.SizeBytes);
     private string[] _directories = [];
 
     private string Master => _temp["d1/_predastore/master.key"];
@@ -51,7 +51,7 @@ public sealed class RedundantKeysSpecs : IDisposable
     public void Rotation_should_drop_the_retired_key_and_survive_an_older_file()
     {
         Create(1, hasSpares: true);
-        byte[] next = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+        byte[] next = Noise.Next(MasterKey.SizeBytes);
         File.WriteAllBytes(Master, [.. _key, .. next]);
         Run(next);
         File.WriteAllBytes(Master, next);
@@ -107,7 +107,7 @@ public sealed class RedundantKeysSpecs : IDisposable
     public void Truncated_file_with_a_retired_key_should_be_kept()
     {
         Create(1, hasSpares: true);
-        byte[] truncated = [.. RandomNumberGenerator.GetBytes(MasterKey.SizeBytes), .. _key[..9]];
+        byte[] truncated = [.. Noise.Next(MasterKey.SizeBytes), .. _key[..9]];
         File.WriteAllBytes(Master, truncated);
 
         Run(_key);
@@ -224,7 +224,7 @@ public sealed class RedundantKeysSpecs : IDisposable
     public void Full_key_file_should_be_kept_if_a_repair_displaces_one_of_its_keys()
     {
         Create(1, hasSpares: true);
-        byte[] retired = RandomNumberGenerator.GetBytes(MasterKey.SizeBytes * MasterKeys.KeysMax);
+        byte[] retired = Noise.Next(MasterKey.SizeBytes * MasterKeys.KeysMax);
         File.WriteAllBytes(Master, retired);
 
         // Only the spare has the key now, and a rotation must not call it removed.
@@ -298,7 +298,7 @@ public sealed class RedundantKeysSpecs : IDisposable
         File.SetLastWriteTimeUtc(_temp[file], DateTime.UtcNow.AddMinutes(minutes));
     }
 
-    private static byte[] NewKey() => RandomNumberGenerator.GetBytes(MasterKey.SizeBytes);
+    private static byte[] NewKey() => Noise.Next(MasterKey.SizeBytes);
 
     private string[] Contents() => [.. Directory.GetFiles(_temp.Path, "*", SearchOption.AllDirectories).Order()
         .Select(file => $"{Path.GetRelativePath(_temp.Path, file)} {Convert.ToHexString(File.ReadAllBytes(file))}")];

@@ -8,7 +8,7 @@ using Predastore.Shards.Transport;
 namespace Predastore.Host.Tests.Deployment.Server;
 
 /// <summary>These tests change what the whole process trusts, so they run alone.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 [Collection(nameof(DefaultTrust))]
 [CollectionDefinition(nameof(DefaultTrust), DisableParallelization = true)]
 public sealed class CertificateExtrasSpecs : IDisposable

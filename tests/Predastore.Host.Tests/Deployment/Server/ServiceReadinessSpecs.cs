@@ -34,7 +34,7 @@ public sealed class ServiceReadinessSpecs
             TimeSpan.FromSeconds(60));
         runner.Stop();
 
-        Assert.Equal(0, await running.WaitAsync(TimeSpan.FromSeconds(60)));
+        Assert.Equal(0, await running.WaitAsync(WaitLimit.Seconds(60)));
         Assert.StartsWith($"READY=1\nSTATUS={status}", runner.ServiceManager.States.First());
     }
 }

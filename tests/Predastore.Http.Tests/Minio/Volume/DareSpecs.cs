@@ -39,7 +39,7 @@ public sealed class DareSpecs
     });
 
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     [InlineData("swap")]
     [InlineData("drop")]
     [InlineData("repeat")]

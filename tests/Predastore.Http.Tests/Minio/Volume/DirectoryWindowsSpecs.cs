@@ -10,7 +10,7 @@ public sealed class DirectoryWindowsSpecs : IDisposable
 
     // Only the windows of large directories are kept.
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     [InlineData(300)]
     [InlineData(2000)]
     [InlineData(2001)]

@@ -20,7 +20,7 @@ public sealed class DriveEraserSpecs : IDisposable
 
     // Keys may be named like MinIO's files, and lie inside the data directory of another key.
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Deletion_should_remove_exactly_the_files_of_its_keys() => Rounds.Check(15, random =>
     {
         string[] names = ["p", "p", "x", "p-", "part.2", $"{XlFile.IdOf(1)}"];
@@ -172,7 +172,7 @@ public sealed class DriveEraserSpecs : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     [InlineData(DriveEraser.DepthMax, false)]
     [InlineData(DriveEraser.DepthMax + 1, true)]
     public void Empty_directories_should_be_removed_up_to_a_limit(int depth, bool stays)

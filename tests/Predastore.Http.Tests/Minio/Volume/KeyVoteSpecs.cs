@@ -44,7 +44,7 @@ public sealed class KeyVoteSpecs
     }
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public void Vote_should_never_contradict_what_MinIO_acknowledged() => Rounds.Check(1500, random =>
     {
         int count = random.Pick(2, 3, 4, 4, 5, 6, 8, 16), parity = random.Pick(count / 2, random.Next(1, (count / 2) + 1));

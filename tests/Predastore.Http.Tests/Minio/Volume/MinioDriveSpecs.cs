@@ -130,7 +130,7 @@ public sealed class MinioDriveSpecs : IDisposable
     }
 
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     [InlineData(MinioDrive.VersionsBytesMax, MinioDrive.VersionsBytesMax, "^$")]
     [InlineData(MinioDrive.VersionsBytesMax + 1, MinioDrive.VersionsBytesMax + 1, "versions take more")]
     [InlineData(100, XlMeta.FileBytesMax, "^$")]

@@ -7,7 +7,7 @@ using Predastore.Http.Minio.Volume;
 namespace Predastore.Http.Tests.Minio.Volume;
 
 /// <summary>The whole read path on files that MinIO wrote, compared with what MinIO responded about them.</summary>
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class MinioSampleSpecs
 {
     private static readonly string[] Drives = ["d8", "d3", "d5", "d1", "d7", "d2", "d6", "d4"];

@@ -10,7 +10,7 @@ public sealed class ShardReaderSpecs
         [(1, 0), (1, 1), (2, 2), (3, 1), (4, 3), (12, 4), (8, 8), (16, 16)];
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public Task Any_K_shards_of_each_block_should_give_any_range() => Rounds.CheckAsync(150, async random =>
     {
         var stored = new Stored(random, random.Pick(Schemes));
@@ -50,7 +50,7 @@ public sealed class ShardReaderSpecs
     });
 
     [Fact]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     public Task Confirmed_read_should_notice_the_file_of_another_drive() => Rounds.CheckAsync(60, async random =>
     {
         var stored = new Stored(random, random.Pick(Schemes[2..]));

@@ -10,7 +10,7 @@ public sealed class VersionReaderSpecs
     public static TheoryData<bool, bool> Forms => new() { { false, false }, { true, false }, { false, true }, { true, true } };
 
     [Theory]
-    [Trait("Tier", "CI")]
+    [Trait("Tier", "Full")]
     [MemberData(nameof(Forms))]
     public Task Any_range_should_give_the_bytes_of_the_client(bool isCompressed, bool isEncrypted)
         => Rounds.CheckAsync(10, async random =>

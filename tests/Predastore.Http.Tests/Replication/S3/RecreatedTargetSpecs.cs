@@ -33,7 +33,7 @@ public sealed class RecreatedTargetSpecs : IDisposable
         _other.Versions.Clear();
         _other.Step = _ => throw new ReplicationException(ReplicationFaultKind.NoBucket, "There is no such bucket.");
         _source.Time.Advance(TimeSpan.FromMinutes(1));
-        using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var stop = new CancellationTokenSource(WaitLimit.Seconds(60));
         Task sending = new ReplicationSender(_source.Sender, _ => _source.Target, _source.Time).Job.Round(
             new JobRound(stop.Token));
         await Poll.UntilAsync(async () => (await _source.ViewAsync()).Stream.Error is not null, TimeSpan.FromMinutes(1));

@@ -15,6 +15,7 @@ namespace Predastore.Http.Tests.Replication.S3;
 public sealed class S3TargetSeedSpecs(ITestOutputHelper output)
 {
     private static readonly string[] Keys = ["a", "a/b", "c"];
+    private static readonly int[] FailedSeeds = [.. Seeds.Failed("s3-target").Select(seed => (int)seed)];
 
     [Theory]
     [InlineData(true, true, false)]
@@ -25,7 +26,7 @@ public sealed class S3TargetSeedSpecs(ITestOutputHelper output)
     {
         int seeds = int.Parse(Environment.GetEnvironmentVariable("FOREIGN_SEEDS") ?? "20", CultureInfo.InvariantCulture),
         kills = 0;
-        foreach (int seed in Enumerable.Range(Seeds.Next() % 1_000_000_000, seeds))
+        foreach (int seed in Enumerable.Range(Seeds.Next() % 1_000_000_000, seeds).Concat(FailedSeeds))
         {
             using var store = new ModelStore();
             using var source = new S3TargetSource(store);

@@ -4,7 +4,7 @@ namespace Predastore.Simulation.Tests.Store.Drives;
 
 /// <summary>Each lasting fault once, in a cluster that is otherwise calm, so that the fault is sure to be met.</summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class BadDriveSpecs
 {
     public static TheoryData<string> Plans => [.. DrivePlan.All.Select(plan => $"{plan}")];

@@ -5,15 +5,15 @@ namespace Predastore.Simulation.Tests.Store.Recovery;
 
 /// <summary>Fresh seeds of single servers and clusters with operator actions.</summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
 {
-    private const int SeedsInTests = 8, SeedsInCi = 24;
+    private const int SeedsInTests = 8, SeedsInFullTier = 24;
 
     [Fact]
     public void Store_should_never_destroy_the_last_copy_of_an_acknowledged_write()
     {
-        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInCi);
+        SeedRange range = SeedRange.Choose(SeedsInTests, SeedsInFullTier);
         output.WriteLine($"Seeds of operator actions: {range}");
         TimeSpan before = Environment.CpuUsage.TotalTime;
         int writes = 0;
@@ -33,7 +33,6 @@ public sealed class RecoverySimulationSpecs(ITestOutputHelper output)
     [Theory]
     [InlineData(1, 2, 1)]
     [InlineData(3, 1, 2)]
-    [Trait("Tier", "CI")]
     public void Every_action_in_turn_should_lose_nothing(int nodes, int disks, int dataShards) => SeedRunner.Run(() =>
     {
         ClusterSettings store = RecoveryPlan.Draw(1).Store with

@@ -4,7 +4,7 @@ namespace Predastore.Simulation.Tests.Store.Slowness;
 
 /// <summary>The checks are statistical, so the seeds are fixed. <c>PREDA_SLOW_SEEDS</c> runs more of them.</summary>
 [Collection("seeds")]
-[Trait("Tier", "CI")]
+[Trait("Tier", "Full")]
 public sealed class SlownessSimulationSpecs
 {
     [Theory]

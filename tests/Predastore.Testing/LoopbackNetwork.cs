@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Predastore.Cluster.Tests.Harness;
+namespace Predastore.Testing;
 
 /// <summary>
 /// A /24 below 127.0.0.0/8 that no other test on this machine uses meanwhile: all TCP ports of all its addresses are free, so nobody
@@ -43,6 +43,8 @@ public sealed class LoopbackNetwork : IDisposable
     /// <summary>Where a node's data plane listens when a relay has <see cref="DataPort"/>: a QUIC listener takes its port on all addresses.</summary>
     public int HiddenDataPort(int node) => _dataPorts + (DataPortsEach / 2) + node;
 
+    // With a seed, every process would try the same addresses, and meet the closing connections of the test before.
+#pragma warning disable RS0030
     public static LoopbackNetwork Claim()
     {
         Socket dataClaim = Bind(
@@ -63,6 +65,7 @@ public sealed class LoopbackNetwork : IDisposable
             throw;
         }
     }
+#pragma warning restore RS0030
 
     public void Dispose()
     {
