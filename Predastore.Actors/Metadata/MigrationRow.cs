@@ -6,6 +6,15 @@ public sealed partial class MigrationRow
     /// <summary>How <see cref="Error"/> begins if the source cannot be listed.</summary>
     public const string ListingFailed = "The listing failed.";
 
+    /// <summary>How <see cref="Error"/> begins if the data cannot be copied.</summary>
+    public const string CopyFailed = "The copy failed.";
+
+    /// <summary>How <see cref="Error"/> begins if the copy fails in this cluster, and not at the source.</summary>
+    public const string StoringFailed = $"{CopyFailed} This cluster cannot store the data:";
+
+    /// <summary>True if <see cref="Error"/> is about the source.</summary>
+    public bool IsSourceUnusable => Error.Length > 0 && !Error.StartsWith(StoringFailed, StringComparison.Ordinal);
+
     /// <summary>Versions whose data, tags or locks still have to be fetched from the source.</summary>
     public long PendingVersions => RemoteVersions + Unchecked;
 

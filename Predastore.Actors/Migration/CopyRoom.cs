@@ -16,7 +16,7 @@ internal enum CopyVerdict
 /// <summary>
 /// Keeps the copy from taking the space that clients need. Without a consent to delete at the source, it stops where the disks
 /// become low on space. With one, it continues almost until they are full, but only one batch ahead of the deletion. The disks
-/// are measured often, and what was admitted since is subtracted. One caller admits at a time; the other members are thread-safe.
+/// are measured often, and what was admitted since is subtracted. Thread-safe.
 /// </summary>
 internal sealed class CopyRoom(IMigrationCluster? cluster, TimeProvider time)
 {
@@ -25,21 +25,24 @@ internal sealed class CopyRoom(IMigrationCluster? cluster, TimeProvider time)
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(2), Poll = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(10);
 
-    private volatile SpacePlan? _plan;
-    private IReadOnlyList<MigrationRow> _migrations = [];
-    private long _measuredAt, _writingBytes, _unmeasuredBytes, _aheadBytes;
+    private readonly Lock _lock = new();
+    private volatile Measurement _last = new([], null, 0, 0);
+
+    // The first two only grow, so that a measurement can run while other remotes are admitted.
+    private long _admittedBytes, _writtenBytes, _aheadBytes;
 
     /// <summary>As of the last measurement; null if no migration is running, or the size of the disks is not known.</summary>
-    public SpacePlan? Plan => _plan;
+    public SpacePlan? Plan => _last.Plan;
 
     /// <summary>Measures the disks for all running migrations.</summary>
-    public async Task MeasureAsync(IReadOnlyList<MigrationRow> migrations, CancellationToken cancel)
+    public async Task<SpacePlan?> MeasureAsync(IReadOnlyList<MigrationRow> migrations, CancellationToken cancel)
     {
-        (_migrations, _unmeasuredBytes) = (migrations, Interlocked.Read(ref _writingBytes));
-        _plan = cluster is null || migrations.Count == 0
+        long writtenBytes = Interlocked.Read(ref _writtenBytes);
+        SpacePlan? plan = cluster is null || migrations.Count == 0
             ? null
             : await cluster.PlanAsync(migrations, cancel).ConfigureAwait(false);
-        _measuredAt = time.GetTimestamp();
+        _last = new(migrations, plan, writtenBytes, time.GetTimestamp());
+        return plan;
     }
 
     /// <summary>
@@ -47,34 +50,51 @@ internal sealed class CopyRoom(IMigrationCluster? cluster, TimeProvider time)
     /// </summary>
     public async Task<(CopyVerdict Verdict, long Bytes)> AdmitAsync(VersionRow row, Consent? consent, CancellationToken cancel)
     {
-        for (long started = time.GetTimestamp(); ;)
+        long started = time.GetTimestamp();
+        if (time.GetElapsedTime(_last.At) >= AgeMax)
+            await MeasureAsync(_last.Migrations, cancel).ConfigureAwait(false);
+        while (true)
         {
-            if (time.GetElapsedTime(_measuredAt) >= AgeMax)
-                await MeasureAsync(_migrations, cancel).ConfigureAwait(false);
-            if (_plan is not { } plan)
-                return (CopyVerdict.Copy, 0);
-            bool isCopied = row.Size <= SmallBytesMax && consent is not { SavesSpace: true };
-            long bytes = plan.BytesPerVersion + (long)(row.Size * (isCopied ? plan.SmallFactor : 1));
-            long ahead = Interlocked.Read(ref _aheadBytes), room = consent is null ? plan.Room : plan.WorkingRoom;
-            bool isBelowMark = _unmeasuredBytes + bytes <= plan.Room;
-            if (isBelowMark || (_unmeasuredBytes + bytes <= room && (ahead == 0 || ahead + bytes <= plan.BatchBytes)))
-            {
-                _unmeasuredBytes += bytes;
-                Interlocked.Add(ref _writingBytes, bytes);
-                Interlocked.Add(ref _aheadBytes, isBelowMark ? 0 : bytes);
-                return (CopyVerdict.Copy, bytes);
-            }
-
-            bool mayChange = _unmeasuredBytes > 0 || (consent is not null && ahead > 0);
-            if (!mayChange || time.GetElapsedTime(started) > WaitMax)
-                return (bytes > room && room > plan.BytesPerVersion && !mayChange ? CopyVerdict.Skip : CopyVerdict.Pause, 0);
+            if (TryAdmit(row, consent, mayWait: time.GetElapsedTime(started) <= WaitMax) is { } result)
+                return result;
             await Task.Delay(Poll, time, cancel).ConfigureAwait(false);
-            await MeasureAsync(_migrations, cancel).ConfigureAwait(false);
+            await MeasureAsync(_last.Migrations, cancel).ConfigureAwait(false);
         }
     }
 
-    public void OnWritten(long bytes) => Interlocked.Add(ref _writingBytes, -bytes);
+    public void OnWritten(long bytes) => Interlocked.Add(ref _writtenBytes, bytes);
 
     /// <summary>The deletion has dealt with what was copied, so the next batch may follow.</summary>
-    public void OnDeletionCaughtUp() => Interlocked.Exchange(ref _aheadBytes, 0);
+    public void OnDeletionCaughtUp()
+    {
+        lock (_lock)
+            _aheadBytes = 0;
+    }
+
+    // Null if waiting may help.
+    private (CopyVerdict, long)? TryAdmit(VersionRow row, Consent? consent, bool mayWait)
+    {
+        if (_last is not { Plan: { } plan } last)
+            return (CopyVerdict.Copy, 0);
+        bool isCopied = row.Size <= SmallBytesMax && consent is not { SavesSpace: true };
+        long bytes = plan.BytesPerVersion + (long)(row.Size * (isCopied ? plan.SmallFactor : 1));
+        long room = consent is null ? plan.Room : plan.WorkingRoom;
+        lock (_lock)
+        {
+            long unmeasured = _admittedBytes - last.WrittenBytes;
+            bool isBelowMark = unmeasured + bytes <= plan.Room;
+            if (isBelowMark || (unmeasured + bytes <= room && (_aheadBytes == 0 || _aheadBytes + bytes <= plan.BatchBytes)))
+            {
+                (_admittedBytes, _aheadBytes) = (_admittedBytes + bytes, _aheadBytes + (isBelowMark ? 0 : bytes));
+                return (CopyVerdict.Copy, bytes);
+            }
+
+            if (unmeasured > 0 || (consent is not null && _aheadBytes > 0))
+                return mayWait ? null : (CopyVerdict.Pause, 0);
+            return (bytes > room && room > plan.BytesPerVersion ? CopyVerdict.Skip : CopyVerdict.Pause, 0);
+        }
+    }
+
+    // The plan accounts for at least the bytes that had been written when it was requested.
+    private sealed record Measurement(IReadOnlyList<MigrationRow> Migrations, SpacePlan? Plan, long WrittenBytes, long At);
 }

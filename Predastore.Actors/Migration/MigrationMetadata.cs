@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
-using Predastore.Actors.Remotes;
 
 namespace Predastore.Actors.Migration;
 
@@ -69,31 +68,17 @@ internal sealed class MigrationMetadata(IObjectStore store, Func<RemoteRow, IMig
         }
     }
 
-    /// <summary>
-    /// Runs work for a migration, and records in its row why the source cannot be used. Returns false in that case.
-    /// </summary>
-    /// <param name="migration">The migration.</param>
+    /// <summary>Records in the row of a migration how its scan or its copy has ended.</summary>
+    /// <param name="migration">The row before the work.</param>
     /// <param name="errorPrefix">Marks the errors of this kind of work. Success clears only an error with this prefix.</param>
-    /// <param name="work">The work.</param>
+    /// <param name="error">Begins with the prefix; empty for success.</param>
     /// <param name="cancel">Cancels the update of the row.</param>
-    public async Task<bool> RunAndRecordErrorAsync(
-        MigrationRow migration, string errorPrefix, Func<Task> work, CancellationToken cancel)
+    public async Task RecordErrorAsync(MigrationRow migration, string errorPrefix, string error, CancellationToken cancel)
     {
-        string error = "";
-        try
-        {
-            await work().ConfigureAwait(false);
-        }
-        catch (RemoteStoreException failure)
-        {
-            error = $"{errorPrefix} {failure.Message}";
-        }
-
         // While both the scan and the copy fail, the first error stays.
         if (error != migration.Error
             && (migration.Error.Length == 0 || migration.Error.StartsWith(errorPrefix, StringComparison.Ordinal)))
             await ChangeAsync(new ChangeMove { Bucket = migration.Bucket, Error = error }, cancel).ConfigureAwait(false);
-        return error.Length == 0;
     }
 
     public Task<CommandResult> ChangeAsync(ChangeMove change, CancellationToken cancel)

@@ -41,7 +41,7 @@ public sealed class MigrationService
         List<Job> jobs =
         [
             JobOf("walk of moves", new ScanWorker(_metadata, scan, time).RunAsync),
-            JobOf("copy of moves", new FetchWorker(_metadata, fetcher, transfers, _room, copied, time).RunAsync),
+            JobOf("copy of moves", new FetchWorker(new(_metadata, fetcher, transfers, _room, copied, time)).RunAsync),
         ];
         if (cluster is not null)
         {

@@ -1,5 +1,6 @@
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Remotes;
 using Predastore.Shards;
 
 namespace Predastore.Actors.Migration;
@@ -40,15 +41,30 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
                 await metadata.ChangeAsync(sweep, round.Cancel).ConfigureAwait(false);
                 round.Pause = TimeSpan.Zero;
             }
-            else if ((HasWork(migration) || _doubts.IsDue(migration)) && !await metadata.RunAndRecordErrorAsync(
-                migration, MigrationRow.ListingFailed, () => RunStepsAsync(migration, round), round.Cancel).ConfigureAwait(false))
+            else if (HasWork(migration) || _doubts.IsDue(migration))
             {
-                round.Fault = $"cannot list the bucket {migration.Bucket} in the source; 's3d admin migrate status' shows why";
+                await ScanAsync(migration, round).ConfigureAwait(false);
             }
         }
 
         round.AwaitsChange = count == 0;
         round.Progress = count == 0 ? null : new JobProgress($"migrating {Plural.Count(count, "bucket")}");
+    }
+
+    private async Task ScanAsync(MigrationRow migration, JobRound round)
+    {
+        string error = "";
+        try
+        {
+            await RunStepsAsync(migration, round).ConfigureAwait(false);
+        }
+        catch (RemoteStoreException failure)
+        {
+            error = $"{MigrationRow.ListingFailed} {failure.Message}";
+            round.Fault = $"cannot list the bucket {migration.Bucket} in the source; 's3d admin migrate status' shows why";
+        }
+
+        await metadata.RecordErrorAsync(migration, MigrationRow.ListingFailed, error, round.Cancel).ConfigureAwait(false);
     }
 
     private bool HasWork(MigrationRow migration)

@@ -15,7 +15,7 @@ internal static class MigrationMetrics
             + "the migration source yet.", move => move.RemoteVersions);
         Add("remaining", "By", "Bytes that have not been copied from the migration source yet.", move => move.RemoteBytes);
         Add("failing_versions", null, "Versions whose last copy attempt failed.", move => move.Failing);
-        Add("blocked_buckets", null, "Buckets whose migration source is unavailable.", move => move.Error.Length > 0 ? 1 : 0);
+        Add("blocked_buckets", null, "Buckets whose migration source is unavailable.", move => move.IsSourceUnusable ? 1 : 0);
 
         void Add(string name, string? unit, string description, Func<MigrationRow, long> value)
             => meter.CreateObservableGauge($"predastore.moving_in.{name}", () => Measure(ask, value), unit, description);

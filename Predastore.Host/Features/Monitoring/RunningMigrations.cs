@@ -33,7 +33,7 @@ internal static class RunningMigrations
         foreach ((string remote, List<MigrationRow> moves) in all)
         {
             string command = $"s3d admin migrate status --remote {remote}";
-            string? message = moves.Exists(move => move.Error.Length > 0)
+            string? message = moves.Exists(move => move.IsSourceUnusable)
                 ? $"The migration source {remote} is unavailable, so its migration is stalled and requests that need it get 503"
                 : moves.Exists(move => move is { Move.Phase: MigrationPhase.CutOver, Reclaim.Waits.Length: > 0 })
                 ? $"Migrated keys cannot be deleted at the source {remote} now"

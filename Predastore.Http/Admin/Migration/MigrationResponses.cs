@@ -148,7 +148,7 @@ public sealed record MigratedBucket(string Bucket, string Remote, string Phase)
     /// </summary>
     public ReclaimStatus? Reclaim { get; init; }
 
-    /// <summary>Why the source currently cannot be used.</summary>
+    /// <summary>Why the source currently cannot be used, or its data cannot be stored.</summary>
     public string? Error { get; init; }
 }
 

@@ -14,6 +14,7 @@ public sealed class MigrationWaitSpecs
         ["failing"] = Finishing with { Failing = 2 },
         ["stuck"] = Finishing with { Failing = 2, Stuck = true },
         ["away"] = Finishing with { Error = "The store is away." },
+        ["unstored"] = Finishing with { Error = $"{Actors.Metadata.MigrationRow.StoringFailed} too few disks respond" },
         ["done"] = Finishing with { Phase = "done" },
         ["cancelled"] = Finishing with { Phase = "cancelled" },
     };
@@ -22,6 +23,7 @@ public sealed class MigrationWaitSpecs
     [InlineData("failing away away on away silent silent silent on done", null, null)]
     [InlineData("stuck,on stuck,done", null, "2 of the versions cannot be read")]
     [InlineData("away away away", null, "The store is away.")]
+    [InlineData("unstored unstored unstored unstored", 70u, "too few disks respond")]
     [InlineData("on cancelled", null, "of a was cancelled")]
     [InlineData("on on", 30u, "within 30 s")]
     public async Task Wait_should_end_when_the_migration_ends_or_cannot(string answers, uint? seconds, string? failure)

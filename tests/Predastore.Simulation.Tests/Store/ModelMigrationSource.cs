@@ -194,6 +194,8 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
     /// <summary>May add to a key that is listed for its deletion.</summary>
     public Func<Leftover, Leftover> Amend { get; set; } = static key => key;
 
+    public bool IsOnDrives { get; init; }
+
     public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);

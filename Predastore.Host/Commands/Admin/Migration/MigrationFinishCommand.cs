@@ -82,7 +82,8 @@ internal static class MigrationFinishCommand
             string? error = open.All(bucket => bucket.Stuck || (bucket.Error ?? bucket.Reclaim?.Waits) is not null)
                 ? open.Max(bucket => bucket.Error ?? bucket.Reclaim?.Waits)
                 : null;
-            lastUsable = error is null ? lastResponse : lastUsable;
+            if (error is null || error.StartsWith(Actors.Metadata.MigrationRow.StoringFailed, StringComparison.Ordinal))
+                lastUsable = lastResponse;
             if (time.GetElapsedTime(lastUsable, lastResponse) >= SourceOutageMax)
                 return $"the migration cannot finish now. {error} It resumes automatically when the source is back";
             if (time.GetElapsedTime(start).TotalSeconds >= seconds)
