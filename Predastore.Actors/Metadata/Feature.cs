@@ -387,8 +387,11 @@ public static class Feature
     public const uint WholeShards = 6;
 
     /// <summary>A migration plans its space, records what proves each copy, and can delete migrated keys at its source.</summary>
-    public const uint Reclaim = 6;
+    public const uint Reclaim = 7;
 
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
-    public const uint MinioDrives = 6;
+    public const uint MinioDrives = 7;
+
+    /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
+    public const uint ReplicaTroubles = 7;
 }

@@ -12,7 +12,7 @@ public static class FeatureLevels
     public const uint Min = 1;
 
     /// <summary>Highest level that this program knows.</summary>
-    public const uint Max = 6;
+    public const uint Max = 7;
 
     /// <summary>Version of this program, with the first digits of the commit that it was built from where that is known.</summary>
     public static string Version { get; } = Shorten(

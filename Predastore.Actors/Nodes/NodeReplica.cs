@@ -239,7 +239,7 @@ internal sealed class NodeReplica : IDisposable
     {
         RaftStatus replica = Status;
         DiskSpace space = _space.Measure();
-        bool isFull = !_space.HasRoom;
+        bool isFull = !_space.HasRoom, tellsTroubles = Machine.ClusterFeatureLevel >= Feature.ReplicaTroubles;
         var report = new ReplicaReport
         {
             Role = replica.Phase == RaftPhase.Running && IsOutOfService ? ReplicaRoles.Recovering : RoleOf(replica),
@@ -249,13 +249,14 @@ internal sealed class NodeReplica : IDisposable
             Applied = replica.Applied,
             Incarnation = replica.Id.Incarnation,
             Reason = Reason,
-            ApplyFailure = Raft.Group.ApplyFailure ?? "",
+            ApplyFailure = tellsTroubles ? Raft.Group.ApplyFailure ?? "" : "",
             LastIndex = replica.LastIndex,
             Members = replica.Members.ToWire(),
             Readable = replica.Readable && !IsOutOfService,
             Unverified = !Raft.IsVerified,
             Full = isFull,
-            RefusesGrowth = Leads && (isFull && !CanLeaveFullDisk ? !Raft.Group.HaveOthersRoom : Raft.Group.AreOthersFull),
+            RefusesGrowth = Leads
+                && (tellsTroubles && isFull && !CanLeaveFullDisk ? !Raft.Group.HaveOthersRoom : Raft.Group.AreOthersFull),
             BytesTotal = space.TotalBytes,
             BytesFree = space.FreeBytes,
             BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),

@@ -51,7 +51,8 @@ internal sealed class MigrationFeature : NodeFeature
 
     public override IEnumerable<Problem> Problems() => ProblemKinds.MigrationStalled.OfThisNode(_import.Warnings)
         .Concat(DriveProblems())
-        .Concat(_context.Node.LeaderRows is { } rows ? RunningMigrations.Problems(rows.Ask, _service.LastPlan) : []);
+        .Concat(_context.Node.LeaderRows is { } rows ? RunningMigrations.Problems(rows.Ask, _service.LastPlan) : [])
+        .Select(problem => RunningMigrations.AtLevel(problem, _context.Node.Store.FeatureLevel));
 
     public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with
     {

@@ -26,6 +26,11 @@ internal static class RunningMigrations
         return moves;
     }
 
+    /// <summary>All nodes store the codes in the problem log. Older ones know a single kind for migrations.</summary>
+    public static Problem AtLevel(Problem problem, uint level) => level >= Feature.Reclaim
+        ? problem
+        : problem with { Code = ProblemKinds.MigrationStalled.Code };
+
     /// <summary>One for each source that cannot be used or deleted, and one if the rest does not fit.</summary>
     public static IEnumerable<Problem> Problems(Func<Query, QueryResult?> ask, SpacePlan? plan)
     {

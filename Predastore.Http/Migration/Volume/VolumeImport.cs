@@ -166,8 +166,11 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, MinioAcce
     private async Task PrepareAsync(
         Gate gate, VolumeMigrations migrations, VolumeImportState? begun, string rootUser, JobRound round)
     {
+        // This comes first, because the drives of other hosts would look missing below that level.
+        bool needsDrives = options!.Mode == VolumeImportMode.Takeover || options.Kms.Name.Length > 0;
+        await migrations.RequireLevelAsync(needsDrives ? Feature.MinioDrives : Feature.VerifiedMoves, round.Cancel);
         await RequireSameDeploymentAsync(begun, round.Cancel);
-        (MinioShape shape, DriveMap map) = await options!.InspectAsync(access.NewCalls(), round.Cancel);
+        (MinioShape shape, DriveMap map) = await options.InspectAsync(access.NewCalls(), round.Cancel);
         var state = new VolumeImportState(VolumeImportPhase.Preparing, shape.Id, map.LastUsed, Diverged: false)
         {
             Pools = shape.Pools,
@@ -177,8 +180,7 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, MinioAcce
         };
         MinioImport import = await VolumeExport.ReadAsync(
             new MinioSystem(access.Open(state).Store, options.Kms), rootUser, gate.Time.GetUtcNow(), round.Cancel);
-        uint level = state.IsTakeover || options.Kms.Name.Length > 0 ? Feature.MinioDrives : Feature.VerifiedMoves;
-        await migrations.RequireUsableStoreAsync(import, isResumed: begun is not null, level, round.Cancel);
+        await migrations.RequireUsableStoreAsync(import, isResumed: begun is not null, round.Cancel);
 
         // If MinIO has run since an interrupted start, the comparison follows.
         state = state with { LastUsed = begun?.LastUsed ?? state.LastUsed };
@@ -200,7 +202,8 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, MinioAcce
         if (!_isPrepared)
         {
             await RequireSameDeploymentAsync(state, round.Cancel);
-            await migrations.UpdateKmsAsync(options!.Kms, round.Cancel);
+            if (!await migrations.TryUpdateKmsAsync(options!.Kms, round.Cancel))
+                Say($"The import uses {MinioKms.Variable} only after 's3d admin upgrade finish' and a restart.");
             await migrations.AdvanceAsync(finishes: !state.IsTakeover, round.Cancel);
             Say(state.IsTakeover
                 ? $"Serving the objects on {Name}; keep MinIO stopped. 's3d admin migrate status' shows the next step."

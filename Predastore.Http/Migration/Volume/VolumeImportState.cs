@@ -28,10 +28,10 @@ internal sealed record VolumeImportState(VolumeImportPhase Phase, Guid Volume, l
 {
     private const string CursorName = "minio-volume";
 
-    /// <summary>Versions up to 0.5.0 wrote a hash of all metadata here. It is kept, and no longer compared.</summary>
+    /// <summary>Versions up to 0.6.0 wrote a hash of all metadata here. It is kept, and no longer compared.</summary>
     public ulong Digest { get; init; }
 
-    /// <summary>This and the following are written from feature level 6. Before, a MinIO had one drive.</summary>
+    /// <summary>This and the following are written from feature level 7. Before, a MinIO had one drive.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Pools { get; init; }
 

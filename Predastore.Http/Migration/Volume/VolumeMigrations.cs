@@ -23,16 +23,20 @@ internal sealed class VolumeMigrations(Gate gate, string account)
     private readonly MigrationRecords _records = new(gate);
     private readonly RemoteMetadataRows _remotes = new(gate);
 
+    /// <summary>Refuses a store below the feature level that an import needs.</summary>
+    public async Task RequireLevelAsync(uint level, CancellationToken cancel)
+    {
+        if ((await gate.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel)).Cluster.FeatureLevel < level)
+            throw Refusal("the upgrade of this store is not finished", "run 's3d admin upgrade finish'");
+    }
+
     /// <summary>Refuses a store that cannot take the import, and changes nothing.</summary>
     /// <param name="import">The content of the volume.</param>
     /// <param name="isResumed">True if an interrupted start may have left empty buckets.</param>
-    /// <param name="level">The feature level that the import needs.</param>
     /// <param name="cancel">Cancels the queries.</param>
-    public async Task RequireUsableStoreAsync(MinioImport import, bool isResumed, uint level, CancellationToken cancel)
+    public async Task RequireUsableStoreAsync(MinioImport import, bool isResumed, CancellationToken cancel)
     {
         QueryResult cluster = await gate.Store.QueryAsync(new Query { GetCluster = new GetCluster() }, cancel);
-        if (cluster.Cluster.FeatureLevel < level)
-            throw Refusal("the upgrade of this store is not finished", "run 's3d admin upgrade finish'");
         if (cluster.Holds is { PausesJobs: true } holds)
             throw Refusal($"migrations are paused, because {holds.Jobs}", "run 's3d admin recovery resume'");
         if (await gate.Store.QueryAsync(new Query { GetSite = new GetSite() }, cancel) is { Site.Row.TakesWrites: false })
@@ -52,9 +56,6 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         if (!isResumed && (await ImportIdentitiesAsync(import, dryRun: true, cancel)).Find(
             one => one is { Outcome: ImportOutcome.Differs } or { Outcome: ImportOutcome.Same, Kind: not "policy" }) is { } taken)
             throw Refusal($"both this store and MinIO have a {taken.Kind} {taken.Name}", $"remove that {taken.Kind}");
-
-        static MinioVolumeException Refusal(string problem, string remedy)
-            => new($"{problem}; import into a new store, or first start without --import-minio and {remedy}");
     }
 
     /// <summary>Creates the users and buckets, and cuts each bucket over. Returns the result of each item.</summary>
@@ -83,13 +84,17 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         return results;
     }
 
-    /// <summary>Gives the other nodes a KMS key that the import began without.</summary>
-    public async Task UpdateKmsAsync(MinioKms kms, CancellationToken cancel)
+    /// <summary>Gives the other nodes a KMS key that the import began without. False if the feature level is too low.</summary>
+    public async Task<bool> TryUpdateKmsAsync(MinioKms kms, CancellationToken cancel)
     {
+        if (kms.Name.Length == 0 || (await _remotes.AllAsync(cancel)).Remotes.FirstOrDefault(VolumeRemote.Is) is not { } row
+            || VolumeRemote.KmsOf(row, gate.Masters).Name.Length > 0)
+            return true;
+        if (gate.Store.FeatureLevel < Feature.MinioDrives)
+            return false;
         using ChangeScope change = BeginChange();
-        if (kms.Name.Length > 0 && (await _remotes.AllAsync(cancel)).Remotes.FirstOrDefault(VolumeRemote.Is) is { } row
-            && VolumeRemote.KmsOf(row, gate.Masters).Name.Length == 0)
-            await PutRemoteAsync(kms, cancel);
+        await PutRemoteAsync(kms, cancel);
+        return true;
     }
 
     public async Task<MigrationRow[]> AllAsync(CancellationToken cancel)
@@ -129,6 +134,9 @@ internal sealed class VolumeMigrations(Gate gate, string account)
             ? "Its owner is neither a user in the volume nor the root user of this server. Create a new key."
             : loss.Reason.Replace("the archive", "the volume", StringComparison.Ordinal),
     };
+
+    private static MinioVolumeException Refusal(string problem, string remedy)
+        => new($"{problem}; import into a new store, or first start without --import-minio and {remedy}");
 
     private Task PutRemoteAsync(MinioKms kms, CancellationToken cancel) => _records.Rows.ChangeAsync(
         new Command { PutRemote = VolumeRemote.NewRow(gate.Masters, kms) }, "SetRemote", $"remote {VolumeRemote.Name}", cancel);

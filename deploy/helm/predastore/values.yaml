@@ -16,7 +16,7 @@ shards: ""
 region: us-east-1
 # Installs a cluster with a cluster file instead of "s3d server", for settings such as [[auth]]. An installed cluster keeps its kind.
 clusterFile: false
-# Set it to the version of the image, such as 0.6.0, to raise the feature level. Older images then no longer start.
+# Set it to the version of the image, such as 0.7.0, to raise the feature level. Older images then no longer start.
 finishUpgrade: ""
 
 # To change a size later, follow "expand the volumes" in docs/guides/kubernetes.md.

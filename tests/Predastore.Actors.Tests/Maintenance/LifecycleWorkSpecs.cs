@@ -118,9 +118,9 @@ public sealed class LifecycleWorkSpecs
     }
 
     [Theory]
-    [InlineData(5u, "", "hidden lone remote")]
-    [InlineData(6u, "undecided", "hidden lone remote")]
-    [InlineData(6u, "", "hidden remote")]
+    [InlineData(Feature.Reclaim - 1, "", "hidden lone remote")]
+    [InlineData(Feature.Reclaim, "undecided", "hidden lone remote")]
+    [InlineData(Feature.Reclaim, "", "hidden remote")]
     public async Task Walk_should_expire_in_a_verified_migration_only_what_is_fully_known(uint level, string doubt, string spared)
     {
         await using MaintenanceFixture fixture = WithRule();

@@ -39,7 +39,7 @@ public sealed class ImportedVersionSpecs : BenchSpecs
     }
 
     [Fact]
-    public void Migration_from_below_level_6_should_have_no_sizes_and_still_take_a_consent()
+    public void Migration_from_below_level_7_should_have_no_sizes_and_still_take_a_consent()
     {
         MigrationDriver migration = Started(_bench, Feature.Reclaim - 1);
         migration.CutOver(Listed("k"));

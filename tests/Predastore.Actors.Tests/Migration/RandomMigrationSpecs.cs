@@ -55,10 +55,10 @@ public sealed class RandomMigrationSpecs : BenchSpecs
     }
 
     /// <summary>
-    /// With <c>GOLDEN_LOGS</c> it writes the golden log that compares the rows byte by byte. Version 0.5.0 gives the same hash.
+    /// With <c>GOLDEN_LOGS</c> it writes the golden log that compares the rows byte by byte. Version 0.6.0 gives the same hash.
     /// </summary>
     [Fact]
-    public void Rows_should_have_nothing_of_level_6_below_it()
+    public void Rows_should_have_nothing_of_level_7_below_it()
     {
         var run = new RandomMigration(_bench, new Random(5), Feature.Reclaim - 1);
         run.Run(4 * Commands, () =>

@@ -126,7 +126,7 @@ public sealed class ReclaimWorkerSpecs
     }
 
     [Fact]
-    public async Task Jobs_should_send_nothing_of_level_6_below_it()
+    public async Task Jobs_should_send_nothing_of_level_7_below_it()
     {
         await using var fixture = new ReclaimFixture(Feature.Reclaim - 1);
         SourceEntry entry = fixture.Put("k");

@@ -1,5 +1,7 @@
 using System.Text.RegularExpressions;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Problems;
+using Predastore.Host.Features.Monitoring;
 using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Monitoring;
@@ -25,11 +27,19 @@ public sealed class ProblemReferenceSpecs
     {
         string[] codes = [.. ProblemKinds.All.Select(kind => kind.Code)];
 
-        Assert.Empty(
-            File.ReadAllLines(Path.Combine(Checkout.Root, "tests/Predastore.Host.Tests/golden/problem-codes.txt")).Except(codes));
+        Assert.Empty(GoldenCodes("problem-codes*.txt").Except(codes));
         Assert.Distinct(codes);
         Assert.Distinct(ProblemKinds.All.Select(kind => kind.AlertName));
         Assert.All(codes, code => Assert.Matches(@"\A[a-z]+(-[a-z]+)*\z", code));
+    }
+
+    [Fact]
+    public void Migration_should_have_only_the_codes_that_all_nodes_know()
+    {
+        Problem tooLarge = ProblemKinds.MigrationTooLarge.Of("migrations", "It does not fit.");
+
+        Assert.Contains(RunningMigrations.AtLevel(tooLarge, Feature.Reclaim - 1).Code, GoldenCodes("problem-codes.txt"));
+        Assert.Equal(tooLarge, RunningMigrations.AtLevel(tooLarge, Feature.Reclaim));
     }
 
     // A cause that stands later in the table is still null when its effect is created.
@@ -39,6 +49,12 @@ public sealed class ProblemReferenceSpecs
         Assert.All(ProblemKinds.All, kind => Assert.All(kind.Causes, Assert.NotNull));
         Assert.All(ProblemKinds.All, kind => Assert.Matches(@"\A[A-Z][A-Za-z ,]+\z", kind.Title));
     }
+
+    private static string[] GoldenCodes(string files) =>
+    [
+        .. Directory.GetFiles(Path.Combine(Checkout.Root, "tests/Predastore.Host.Tests/golden"), files)
+            .SelectMany(File.ReadLines),
+    ];
 
     private static void Compare(string file, string marker, string generated)
     {
