@@ -83,6 +83,12 @@ internal sealed partial record ClusterSettings
 
     public bool Reclaims => Reclaim is not null;
 
+    /// <summary>
+    /// When a migration that begins below <see cref="Actors.Metadata.Feature.Reclaim"/> gets that level, in thousandths of
+    /// <see cref="TroubledMs"/>; null if it begins at the highest level.
+    /// </summary>
+    public int? UpgradePerMille { get; init; }
+
     /// <summary>The longest pause between two rounds of a job of the move.</summary>
     public int MoveJobMs { get; init; }
 
@@ -169,6 +175,8 @@ internal sealed partial record ClusterSettings
             drawn = drawn with { Troubles = [.. drawn.Troubles, .. LinkFaults.All], HasImpatientClients = true };
         if (drawn.Seed % 3 == 0 && drawn.SegmentBytes >= 1 << 20)
             drawn = drawn with { HasLargeObjects = true };
+        if (drawn.Seed % 32 is 10 or 18)
+            drawn = drawn with { UpgradePerMille = random.Next(600) };
         if (drawn.Seed % 16 == 2 || drawn.Bug == nameof(Reclaims))
             return Reclaiming(drawn);
         if (drawn.Seed % 8 == 3 || SeedRunner.Number("PREDA_REWIND") == 1)
@@ -227,7 +235,7 @@ internal sealed partial record ClusterSettings
         + (RaisePerMille is { } raise ? $", level rises at {raise}" : "") + (DisksReturn ? ", disks return" : "")
         + (Moves ? ", buckets move in" : "") + (HasLargeObjects ? ", large objects" : "") + (HasRewind ? ", rewind" : "")
         + (HasImpatientClients ? ", impatient clients" : "") + (Drive is null ? "" : $", {Drive}")
-        + (Reclaim is null ? "" : $", {Reclaim}");
+        + (Reclaim is null ? "" : $", {Reclaim}") + (UpgradePerMille is { } upgrade ? $", upgraded at {upgrade}" : "");
 }
 
 /// <summary>Kinds of faults.</summary>

@@ -46,7 +46,7 @@ internal sealed partial class ClusterSimulation
         _moveRandom = new SimRandom(Settings.Seed ^ 0x6d6f7665);
         _old.PageMax = _moveRandom.Chance(500) ? 2 + _moveRandom.Next(5) : 1000;
         _old.RoundsTimes = Settings.Reclaim?.RoundsTimes == true;
-        for (uint level = 2; level <= FeatureLevels.Max;)
+        for (uint level = 2; level <= (Settings.UpgradePerMille is null ? FeatureLevels.Max : Feature.Reclaim - 1);)
             level += (await RaiseAsync(first, level)).Code == ResultCode.ResultOk ? 1u : 0;
         await first.Store.ExecuteAsync(new Command { PutRemote = new RemoteRow { Name = "old" } }, CancellationToken.None);
         foreach (string bucket in MovedBuckets)
@@ -69,6 +69,8 @@ internal sealed partial class ClusterSimulation
 
     private void StartMove()
     {
+        if (Settings.UpgradePerMille is { } upgrade)
+            _ = RaiseLevelAsync(Settings.TroubledMs * upgrade / 1000, Feature.Reclaim);
         _ = GuardAsync(OperatorAsync());
         for (int i = 0; i < 3; i++)
             _ = GuardAsync(RepeatAsync(1500, () => _working, MovedOperationAsync));

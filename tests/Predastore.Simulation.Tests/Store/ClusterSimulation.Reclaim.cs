@@ -250,8 +250,9 @@ internal sealed partial class ClusterSimulation
                     $"the source still has {entry.Listed} after the end of {migration}");
             }
 
-            InvariantException.Check(
-                new RemoteSizes(migration.Sizes) { LargestKey = 0 }.Equals(new RemoteSizes()), $"sizes are left: {migration}");
+            // A migration that began below the level counts no sizes.
+            RemoteSizes? none = Settings.UpgradePerMille is null ? new() { LargestKey = migration.Sizes.LargestKey } : null;
+            InvariantException.Check(Equals(none, migration.Sizes), $"sizes are left: {migration}");
         }
 
         foreach ((_, SourceEntry entry, _) in _lateWrites.Where(late => late.Bucket == Locked))

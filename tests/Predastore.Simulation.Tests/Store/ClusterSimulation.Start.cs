@@ -78,12 +78,12 @@ internal sealed partial class ClusterSimulation
     }
 
     // In the middle of everything: some replicas apply it from the log, and others get it with a snapshot.
-    private async Task RaiseLevelAsync(int afterMs)
+    private async Task RaiseLevelAsync(int afterMs, uint first = 2)
     {
         try
         {
             await Clock.DelayAsync(afterMs);
-            for (uint level = 2; level <= FeatureLevels.Max; await Clock.DelayAsync(100))
+            for (uint level = first; level <= FeatureLevels.Max; await Clock.DelayAsync(100))
             {
                 if (Hosts.Select(h => h.Process).OfType<SimProcess>().FirstOrDefault() is not { } process)
                     continue;

@@ -38,7 +38,7 @@ internal sealed partial class ClusterSimulation
         if (Settings.Moves)
             StartMove();
 
-        // A migration begins at the highest level, where the code can change. Re-encoding resumes by the counts of the shapes.
+        // A migration begins at a level where the code can change. Re-encoding resumes by the counts of the shapes.
         if (Settings.Moves && Settings.Troubles.Contains(Trouble.NewRing))
             _ = CounterAsync();
         if (Settings.RaisePerMille is not { } raise)
