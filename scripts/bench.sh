@@ -249,7 +249,7 @@ case $1 in
     exit
     ;;
   apply)
-    use_old_state "$LAST_RELEASE" quick
+    use_old_state "$LEVEL_5_RELEASE" quick
     # Both versions get the young generation of a host with 16 cores. (The number is hexadecimal.)
     DOTNET_GCgen0size=10000000 dotnet "$BENCHMARKS" apply "${OLD_PROGRAM%/*}" "$WORK"
     exit

@@ -1,9 +1,12 @@
 # shellcheck shell=bash
 # Builds the program of an older state of this repository. Sourced, never run.
 
-# Version 0.5.0. Every run of the cluster tests upgrades from it.
+# Version 0.6.0. Every run of the cluster tests upgrades from it.
 # shellcheck disable=SC2034 # used by the scripts that source this
-LAST_RELEASE=2b855c0bcd4b32a8e2fbfce64acbaabff7532141
+LAST_RELEASE=cd35557b4a0daa45a8a5fb237e790fd987e94100
+# Version 0.5.0. It applies metadata on one thread, and "bench.sh apply" compares today's stages with that.
+# shellcheck disable=SC2034 # used by the scripts that source this
+LEVEL_5_RELEASE=2b855c0bcd4b32a8e2fbfce64acbaabff7532141
 # Version 0.4.0. Users may skip versions, so long tests check what only an upgrade from below feature level 5 does.
 # shellcheck disable=SC2034 # used by the scripts that source this
 LEVEL_4_RELEASE=ccff4c1797f9946de28a86ff094cf8ddceb60e1f

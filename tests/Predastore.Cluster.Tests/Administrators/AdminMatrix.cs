@@ -89,12 +89,8 @@ internal sealed class AdminMatrix(Person root)
     /// <summary>The last release tells every administrator that it lacks these routes, instead of denying them.</summary>
     public static string[] AddedRoutes()
     {
-        string list = Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", "admin-fields-0.5.0.txt");
-        return
-        [
-            .. AdminContracts.All.Select(action => action.Name).Except(File.ReadLines(list)),
-            "identity GetPolicyDocument", "identity SetUserStatus", "mc PUT config", "mc POST service",
-        ];
+        string list = Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", "admin-fields-0.6.0.txt");
+        return [.. AdminContracts.All.Select(action => action.Name).Except(File.ReadLines(list))];
     }
 
     public async Task CheckAsync(HttpClient node, params string[] unknown)

@@ -92,8 +92,8 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
                 await matrix.CheckAsync(cluster.Http(node));
             }
 
+            // The sessions of the last release stay valid.
             await new ClusterAdmin(cluster).FinishUpgradeAsync();
-            await matrix.SignInAgainAsync(cluster.Http(1));
             await matrix.CheckAsync(cluster.Http(1));
             Assert.Equal(Readers + ", ann, limited key", await matrix.ReadersAsync(cluster.Http(2)));
 

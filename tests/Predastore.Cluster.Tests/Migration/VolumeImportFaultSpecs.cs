@@ -3,6 +3,8 @@ using System.Text.Json.Nodes;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Takeover;
+using Predastore.Cluster.Tests.Upgrades;
 using static Predastore.Cluster.Tests.Takeover.MinioDrives;
 
 namespace Predastore.Cluster.Tests.Migration;
@@ -102,6 +104,48 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
     }
 
     [SkippableFact]
+    public async Task Import_of_the_last_release_should_end_before_the_upgrade_is_finished()
+    {
+        string old = OlderPrograms.Require(OlderPrograms.Last), large = new('x', 1 << 20);
+        string part = await WriteDamagedObjectAsync(large);
+        string[] line = [Server["data"], Flag, Volume];
+        await StartOldAsync(old, line);
+        await Server.WaitForAsync("admin migrate report", "bitrot checksum");
+        await Server.Process.KillAsync();
+
+        Server.Variables[TakeoverLab.KmsVariable] = OtherStore.KmsSecret;
+        await Server.StartAsync(line);
+        Assert.Contains($"uses {TakeoverLab.KmsVariable} only after", Server.Hosts.Printed(1));
+        FlipBit(part, 100);
+        await Server.TypeAsync("admin migrate finish --remote minio-volume", exit: null);
+        await WaitForLogAsync("is complete");
+        await Server.Process.KillAsync();
+
+        // The level is still that of the last release, so there is a way back.
+        await StartOldAsync(old, line);
+        using AmazonS3Client s3 = Server.Client();
+        Assert.Equal(large, await s3.TextAsync("files", "large"));
+    }
+
+    [SkippableFact]
+    public async Task Store_of_the_last_release_should_begin_an_import_but_none_with_a_key()
+    {
+        string old = OlderPrograms.Require(OlderPrograms.Last);
+        await WithMinioAsync((minio, _) => minio.McAsync("mc mb old/files; echo text | mc pipe old/files/key"));
+        string[] line = [Server["data"], Flag, Volume];
+        await StartOldAsync(old, line[0]);
+        await Server.Process.KillAsync();
+
+        Server.Variables[TakeoverLab.KmsVariable] = OtherStore.KmsSecret;
+        Assert.Contains("s3d admin upgrade finish", await FailedStartAsync(line));
+        Server.Variables.Remove(TakeoverLab.KmsVariable);
+        await Server.StartAsync(line);
+        await WaitForLogAsync("is complete");
+        using AmazonS3Client s3 = Server.Client();
+        Assert.Equal("text\n", await s3.TextAsync("files", "key"));
+    }
+
+    [SkippableFact]
     public async Task Encrypted_and_compressed_volume_should_be_imported_only_with_its_key()
     {
         using (OtherStore minio = await OtherStore.MinioAsync(Volume))
@@ -198,6 +242,12 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         string part = Directory.GetFiles(Path.Join(Volume, "files"), "part.1", SearchOption.AllDirectories).Single();
         FlipBit(part, 100);
         return part;
+    }
+
+    private async Task StartOldAsync(string program, params string[] words)
+    {
+        Server.Hosts.StartLine(1, ["server", .. words, "--address", $"{Server.Host}:9000"], program, prefix: null);
+        await Server.Hosts.ReadyAsync(1);
     }
 
     private async Task RequireUnavailableAsync()

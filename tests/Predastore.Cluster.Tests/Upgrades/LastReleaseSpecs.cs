@@ -12,16 +12,23 @@ namespace Predastore.Cluster.Tests.Upgrades;
 public sealed class LastReleaseSpecs(ITestOutputHelper output)
 {
     [SkippableFact]
-    public Task Loaded_cluster_of_the_last_release_should_move_to_this_program_without_loss()
-        => UpgradeAsync(OlderPrograms.Require(OlderPrograms.Last), async cluster
-            => Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault));
+    public async Task Loaded_cluster_of_the_last_release_should_move_to_this_program_without_loss()
+    {
+        string old = OlderPrograms.Require(OlderPrograms.Last);
+        using var mixed = new MixedCluster();
+        await UpgradeAsync(old, whileMixed: mixed.CheckAsync, afterwards: async cluster =>
+        {
+            Assert.True((await new ClusterAdmin(cluster).CompressionAsync()).OnByDefault);
+            await mixed.FinishMigrationAsync(cluster);
+        });
+    }
 
     [SkippableFact]
     [Trait("Tier", "Long")]
     public Task Loaded_cluster_of_level_4_should_move_to_this_program_and_not_compress()
         => UpgradeAsync(OlderPrograms.Require(OlderPrograms.LevelFour), CheckCompressionIsOffAsync);
 
-    private async Task UpgradeAsync(string old, Func<ServerHosts, Task> checkDefaults)
+    private async Task UpgradeAsync(string old, Func<ServerHosts, Task> afterwards, Func<ChaosCluster, Task>? whileMixed = null)
     {
         var options = new ChaosOptions { Seed = 1, Writers = 2 };
         ClusterShape shape = ClusterShape.ThreeOfFile with { Program = old };
@@ -29,8 +36,11 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
         await chaos.RunAsync(async cluster =>
         {
             long started = Stopwatch.GetTimestamp();
+            await cluster.WaitLevelAsync();
             foreach (UpgradeStep step in cluster.Nodes.Select(node => new UpgradeStep(node, Stop.Orderly, IsNew: true)))
             {
+                if (step.Node == MixedCluster.OldNode && whileMixed is not null)
+                    await whileMixed(chaos);
                 await UpgradeSpecs.LoadAsync(chaos, $"step {step}", () => UpgradeSpecs.StepAsync(cluster, step));
                 chaos.Say($"{step} after {Stopwatch.GetElapsedTime(started).TotalSeconds:0} s");
             }
@@ -38,7 +48,7 @@ public sealed class LastReleaseSpecs(ITestOutputHelper output)
             await UpgradeSpecs.LoadAsync(chaos, "after the upgrade was finished", new ClusterAdmin(cluster).FinishUpgradeAsync);
             Assert.Equal(Actors.Metadata.FeatureLevels.Max, (await cluster.StatusAsync()).FeatureLevel);
             await cluster.StatusAsync(1, status => status.Rewind is { DefaultKeepSeconds: 24 * 3600 }, TimeSpan.FromMinutes(1));
-            await checkDefaults(cluster);
+            await afterwards(cluster);
             await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
             chaos.Say($"upgrade: {chaos.Workload.Acked} acknowledged, {chaos.Workload.Unknown} unknown, 0 lost, 0 wrong");
         });

@@ -148,10 +148,10 @@ internal sealed class Racers
 
     private async Task RecordAsync(Random random, Request request, KeyOperation operation)
     {
-        (long start, bool isFenced) = (Stopwatch.GetTimestamp(), !_gateway.Site.IsBeforeUpgrade);
+        long start = Stopwatch.GetTimestamp();
         Response? response = await SendAsync(
             random, request, operation.IfNoneMatch ? [200, 412] : operation.IfMatch is null ? [] : [200, 404, 412]);
         KeyOutcome outcome = response is null ? KeyOutcome.Unknown : response.IsSuccess ? KeyOutcome.Done : KeyOutcome.Refused;
-        _history.Add(request.Key!, start, Stopwatch.GetTimestamp(), operation with { Outcome = outcome, IsFenced = isFenced });
+        _history.Add(request.Key!, start, Stopwatch.GetTimestamp(), operation with { Outcome = outcome, IsFenced = true });
     }
 }

@@ -147,8 +147,6 @@ internal static class AccessSteps
             default:
                 user.IsEnabled = !user.IsEnabled;
                 user.EndSessions();
-                if (run.Site.IsBeforeUpgrade)
-                    user.Sessions.Clear();
                 await ChangeAsync(
                     run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!),
                     ("Status", user.IsEnabled ? "Active" : "Inactive"));

@@ -37,9 +37,6 @@ internal static class GrowthSteps
             run.Log("a host has the new version");
         await gateway.HealAsync();
         await gateway.AdminAsync("upgrade finish");
-        // Sessions of the old version end. Failed writes are fenced only some seconds later.
-        run.Model.Users.ForEach(user => user.Sessions.Clear());
-        await Task.Delay(TimeSpan.FromSeconds(5));
         gateway.Site.IsBeforeUpgrade = false;
     }
 

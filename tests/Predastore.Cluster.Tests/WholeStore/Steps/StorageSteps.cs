@@ -83,7 +83,7 @@ internal static class StorageSteps
         await File.WriteAllLinesAsync(file,
         [
             "[s3]", ShortDays, $"copies_up_to_kib = {run.Random.Of(0, 8, 128, 1024)}",
-            run.Site.IsBeforeUpgrade ? "" : $"inline_up_to_kib = {run.Random.Of(0, 1, 4, 4)}",
+            $"inline_up_to_kib = {run.Random.Of(0, 1, 4, 4)}",
             .. old.Split('\n').Where(line => line != "[s3]" && line != ShortDays && !line.Contains("_up_to_kib")),
         ]);
         await run.QuiesceAsync();
