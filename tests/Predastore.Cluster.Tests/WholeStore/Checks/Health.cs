@@ -100,8 +100,11 @@ internal static class Health
 
     public static async Task ScrubAsync(this Gateway gateway)
     {
+        // Without IDs, the command would only list the disks of a host that is not yet reconnected, and start on the others.
+        IEnumerable<JsonNode> inService = JsonNode.Parse(await gateway.AdminAsync("disk list --json"))!["storages"].Items()
+            .Where(disk => (string?)disk["state"] != "removed");
         DateTime began = DateTime.UtcNow;
-        await gateway.AdminAsync("disk scrub");
+        await gateway.AdminAsync($"disk scrub --id {string.Join(' ', inService.Select(disk => disk["id"]))}");
         await Finding.UnlessWithinAsync(HealSeconds, "the scrub does not end", async () =>
         {
             JsonNode? disks = (await gateway.StatusAsync(gateway.Site.Hosts[0]))?["storages"];
