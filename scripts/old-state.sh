@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Builds the program of an older state of this repository. Sourced, never run.
 
-# Version 0.6.0. Every run of the cluster tests upgrades from it.
+# Version 0.6.0. The full tier upgrades from it.
 # shellcheck disable=SC2034 # used by the scripts that source this
 LAST_RELEASE=cd35557b4a0daa45a8a5fb237e790fd987e94100
 # Version 0.5.0. It applies metadata on one thread, and "bench.sh apply" compares today's stages with that.
