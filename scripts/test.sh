@@ -59,7 +59,7 @@ esac
 # of the change. Never raise one: a new scenario that does not fit replaces an old one, which moves to the full tier.
 BUDGETS=
 [[ $MODE != gate ]] \
-  || BUDGETS='lint and downloads=330,build with analyzers=330,quick tests and planted bugs=270,scenarios=300,all=900'
+  || BUDGETS='lint and downloads=270,build with analyzers=270,quick tests and planted bugs=210,scenarios=270,all=900'
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}

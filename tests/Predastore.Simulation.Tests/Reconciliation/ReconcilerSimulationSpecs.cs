@@ -39,7 +39,7 @@ public sealed class ReconcilerSimulationSpecs(ITestOutputHelper output)
     [Theory]
     [Trait("Tier", "Gate")]
     [InlineData(ReconcilerBug.QuarantineWithoutQuorum, "the quorum is lost")]
-    [InlineData(ReconcilerBug.NewReplicaKeepsItsVote, "a committed entry is lost")]
+    [InlineData(ReconcilerBug.NewReplicaKeepsItsVote, "a committed entry is lost", 95)]
     [InlineData(ReconcilerBug.VoterRemovedFirst, "before its successor voted")]
     [InlineData(ReconcilerBug.StaleLearnerKept, "no convergence")]
     [InlineData(ReconcilerBug.DeadHostKeepsReplica, "too few voters work")]
