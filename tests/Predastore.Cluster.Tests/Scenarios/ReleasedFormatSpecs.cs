@@ -10,7 +10,7 @@ namespace Predastore.Cluster.Tests.Scenarios;
 public sealed class ReleasedFormatSpecs(ITestOutputHelper output)
 {
     // From format 1 on. The test fails until a release is added.
-    private static readonly string[] Archives = ["efac825", "e0f80c2", "8fa66ff", "ccff4c1", "2b855c0", "cd35557"];
+    internal static readonly string[] Archives = ["efac825", "e0f80c2", "8fa66ff", "ccff4c1", "2b855c0", "cd35557"];
 
     public static TheoryData<uint> Formats => [.. Enumerable.Range(1, (int)FeatureLevels.Max - 1).Select(level => (uint)level)];
 

@@ -1,8 +1,8 @@
 using Amazon.S3;
 using Amazon.S3.Model;
-using Predastore.Cluster.Tests.Chaos;
 using Predastore.Cluster.Tests.Events;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Scenarios;
 using Xunit.Abstractions;
 
 namespace Predastore.Cluster.Tests.Upgrades;
@@ -14,11 +14,22 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
 
     private static string Folder => Path.Combine(AppContext.BaseDirectory, "golden");
 
-    public static TheoryData<string> Releases => [.. Directory.EnumerateFiles(Folder, "*.tar.br").Select(file => Path.GetFileName(file)).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> Releases => [.. ReleasedFormatSpecs.Archives.Select(commit => $"{commit}.tar.br")];
 
-    [SkippableTheory]
+    public static TheoryData<string> All => [.. new DirectoryInfo(Folder).GetFiles("*.tar.br").Select(file => file.Name)];
+
+    [Theory]
     [MemberData(nameof(Releases))]
-    public async Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
+    public Task Cluster_of_a_released_program_should_open_and_read_the_same(string release)
+        => OpenAsync(release, isThorough: false);
+
+    [Theory]
+    [MemberData(nameof(All))]
+    [Trait("Tier", "Long")]
+    public Task Every_stored_cluster_should_have_equal_replicas_and_change_its_erasure_code(string archive)
+        => OpenAsync(archive, isThorough: true);
+
+    private async Task OpenAsync(string release, bool isThorough)
     {
         // The open upload in these folders gets older every day.
         const string Hocon = "predastore.maintenance { abort-uploads-after = 10000d, orphan-interval-moved = 1s }";
@@ -54,9 +65,9 @@ public sealed class GoldenClusterSpecs(ITestOutputHelper output)
                 Assert.Contains("admin upgrade/finish", await cluster.Admin.AdminAsync("audit", "--json"),
                     StringComparison.Ordinal);
             output.WriteLine($"{Assert.Single((await admin.CheckUsageAsync()).Accounts)}");
-            if (ChaosOptions.IsLong)
+            if (isThorough)
                 await Holds.DivergedReplicaSpecs.RequireAgreementAsync(cluster);
-            if (ChaosOptions.IsLong || !GoldenLevelThree.IsIn(expected))
+            if (isThorough || !GoldenLevelThree.IsIn(expected))
                 await ChangeCodeAsync(cluster);
         });
     }
