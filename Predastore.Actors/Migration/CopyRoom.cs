@@ -89,9 +89,11 @@ internal sealed class CopyRoom(IMigrationCluster? cluster, TimeProvider time)
                 return (CopyVerdict.Copy, bytes);
             }
 
-            if (unmeasured > 0 || (consent is not null && _aheadBytes > 0))
-                return mayWait ? null : (CopyVerdict.Pause, 0);
-            return (bytes > room && room > plan.BytesPerVersion ? CopyVerdict.Skip : CopyVerdict.Pause, 0);
+            // Only the deletion makes room. Fetches that run, also those of other remotes, cannot make a version fit.
+            bool awaitsDeletion = consent is not null && _aheadBytes > 0;
+            if (bytes > room && room > plan.BytesPerVersion && !awaitsDeletion)
+                return (CopyVerdict.Skip, 0);
+            return mayWait && (unmeasured > 0 || awaitsDeletion) ? null : (CopyVerdict.Pause, 0);
         }
     }
 

@@ -18,31 +18,36 @@ internal sealed class CopyThrottle(MigrationMetadata metadata, TimeProvider time
     /// <summary>Takes the limit from a row that has just been read.</summary>
     public void Follow(MigrationRow migration) => _latest = new(migration.BytesPerSecond, time.GetTimestamp());
 
-    /// <summary>Waits until the bytes may be read from the source.</summary>
-    public Task WaitAsync(BucketSource source, long bytes, CancellationToken cancel) => _reads.RunAsync(
-        async () =>
+    /// <summary>Waits until the bytes may be read from the source. False if the migration has ended meanwhile.</summary>
+    public async Task<bool> TryWaitAsync(BucketSource source, long bytes, CancellationToken cancel)
+    {
+        bool mayRead = false;
+        await _reads.RunAsync(async () => mayRead = await TryPayAsync(source, bytes, cancel).ConfigureAwait(false), cancel)
+            .ConfigureAwait(false);
+        return mayRead;
+    }
+
+    private async Task<bool> TryPayAsync(BucketSource source, long bytes, CancellationToken cancel)
+    {
+        while (true)
         {
-            while (true)
+            if (time.GetElapsedTime(_latest.ReadAt) >= LimitAgeMax)
             {
-                if (time.GetElapsedTime(_latest.ReadAt) >= LimitAgeMax)
-                {
-                    // A migration that has ended no longer follows the limit of its remote, and must not lift it either.
-                    if (await metadata.FindAsync(source.Bucket.Name, cancel).ConfigureAwait(false)
-                        is not { Phase: <= MigrationPhase.CutOver } current)
-                        return;
-                    Follow(current.Migration);
-                }
-
-                TimeSpan wait = TryTake(bytes, _latest.BytesPerSecond);
-                if (wait == TimeSpan.Zero)
-                    return;
-
-                // A cancelled delay would continue on another thread, which a virtual clock cannot follow.
-                TimeSpan delay = wait < LimitAgeMax ? wait + TimeSpan.FromMilliseconds(1) : LimitAgeMax;
-                await Task.Delay(delay, time, CancellationToken.None).WaitAsync(cancel).ConfigureAwait(false);
+                if (await metadata.FindAsync(source.Bucket.Name, cancel).ConfigureAwait(false)
+                    is not { Phase: <= MigrationPhase.CutOver } current)
+                    return false;
+                Follow(current.Migration);
             }
-        },
-        cancel);
+
+            TimeSpan wait = TryTake(bytes, _latest.BytesPerSecond);
+            if (wait == TimeSpan.Zero)
+                return true;
+
+            // A cancelled delay would continue on another thread, which a virtual clock cannot follow.
+            TimeSpan delay = wait < LimitAgeMax ? wait + TimeSpan.FromMilliseconds(1) : LimitAgeMax;
+            await Task.Delay(delay, time, CancellationToken.None).WaitAsync(cancel).ConfigureAwait(false);
+        }
+    }
 
     // Returns the time until earlier reads are paid for. Only if that is zero, the bytes have been counted.
     private TimeSpan TryTake(long bytes, ulong bytesPerSecond)

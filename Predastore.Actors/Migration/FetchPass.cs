@@ -29,7 +29,8 @@ internal sealed class FetchPass(FetchParts parts, CopyLane lane, MigrationRow mi
 
     /// <param name="stop">Ends all waiting. Fetches that are in flight may still succeed.</param>
     /// <param name="cancel">Cancels those too.</param>
-    public async Task RunAsync(CancellationToken stop, CancellationToken cancel)
+    /// <returns>The error for a version that it has left out for lack of room; else empty.</returns>
+    public async Task<string> RunAsync(CancellationToken stop, CancellationToken cancel)
     {
         using var stopWaiting = CancellationTokenSource.CreateLinkedTokenSource(stop);
         try
@@ -50,8 +51,7 @@ internal sealed class FetchPass(FetchParts parts, CopyLane lane, MigrationRow mi
             await Task.WhenAll(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        if (_whyTooLarge is not null)
-            throw new StoreException(StoreFailure.Full, _whyTooLarge);
+        return _whyTooLarge ?? "";
     }
 
     private async Task TakeTurnAsync(CancellationTokenSource stopWaiting, CancellationToken cancel)
@@ -110,10 +110,15 @@ internal sealed class FetchPass(FetchParts parts, CopyLane lane, MigrationRow mi
             : await parts.Room.AdmitAsync(row, consent, cancel).ConfigureAwait(false);
 
         // The plan counts on compression and the admission does not, so the plan alone may not explain the wait.
-        if (verdict == CopyVerdict.Skip && parts.Room.Plan?.Describe(isReclaiming: consent is not null) is null)
+        if (verdict == CopyVerdict.Skip && _whyTooLarge is null
+            && parts.Room.Plan?.Describe(isReclaiming: consent is not null) is null)
         {
-            _whyTooLarge ??= $"the disks lack the room for {row.Key}, which has {SizeText.Format((long)row.Size)} before "
-                + "compression. Free some space, or add disks.";
+            _whyTooLarge = $"{MigrationRow.StoringFailed} the disks lack the room for {row.Key}, which has "
+                + $"{SizeText.Format((long)row.Size)} before compression. Free some space, or add disks.";
+
+            // The rest of the pass can take days.
+            await parts.Metadata.RecordErrorAsync(source.Migration, MigrationRow.CopyFailed, _whyTooLarge, cancel)
+                .ConfigureAwait(false);
         }
 
         if (verdict != CopyVerdict.Copy)
@@ -167,7 +172,10 @@ internal sealed class FetchPass(FetchParts parts, CopyLane lane, MigrationRow mi
         async Task WaitForBandwidthAsync(long bytes, CancellationToken transferEnded)
         {
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(stopWaiting.Token, transferEnded);
-            await lane.Throttle.WaitAsync(source, bytes, linked.Token).ConfigureAwait(false);
+            if (await lane.Throttle.TryWaitAsync(source, bytes, linked.Token).ConfigureAwait(false))
+                return;
+            stopWaiting.Cancel();
+            throw new OperationCanceledException(stopWaiting.Token);
         }
     }
 }

@@ -88,17 +88,18 @@ internal sealed class FetchWorker(FetchParts parts)
 
     private async Task RunPassAsync(JobRound round, CopyLane lane, MigrationRow migration, bool fitsAll, CancellationToken stop)
     {
-        string error = "";
+        string error;
         try
         {
-            await FetchAsync(lane, migration, fitsAll, stop, round.Cancel).ConfigureAwait(false);
+            error = await FetchAsync(lane, migration, fitsAll, stop, round.Cancel).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is RemoteStoreException or StoreException)
         {
             error = $"{(failure is StoreException ? MigrationRow.StoringFailed : MigrationRow.CopyFailed)} {failure.Message}";
-            round.Fault = $"cannot copy the objects of {migration.Bucket}; 's3d admin migrate status' shows why";
         }
 
+        if (error.Length > 0)
+            round.Fault = $"cannot copy the objects of {migration.Bucket}; 's3d admin migrate status' shows why";
         try
         {
             await parts.Metadata.RecordErrorAsync(migration, MigrationRow.CopyFailed, error, round.Cancel).ConfigureAwait(false);
@@ -109,17 +110,20 @@ internal sealed class FetchWorker(FetchParts parts)
         }
     }
 
-    private async Task FetchAsync(
+    // Returns the error for a version that is left for lack of room.
+    private async Task<string> FetchAsync(
         CopyLane lane, MigrationRow migration, bool fitsAll, CancellationToken stop, CancellationToken cancel)
     {
         if (migration.PendingVersions == 0)
-            return;
+            return "";
 
         // This takes a turn too, or thousands of buckets would send their requests at once.
         Func<string, bool>?[] selections = [];
         await lane.Turns.RunAsync(SelectAsync, stop).ConfigureAwait(false);
+        string error = "";
         foreach (Func<string, bool> isWanted in selections.OfType<Func<string, bool>>())
-            await new FetchPass(parts, lane, migration, isWanted).RunAsync(stop, cancel).ConfigureAwait(false);
+            error = await new FetchPass(parts, lane, migration, isWanted).RunAsync(stop, cancel).ConfigureAwait(false);
+        return error;
 
         async Task SelectAsync()
         {

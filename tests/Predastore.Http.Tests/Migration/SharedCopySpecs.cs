@@ -16,6 +16,7 @@ namespace Predastore.Http.Tests.Migration;
 public sealed class SharedCopySpecs : IMigrationCluster, IDisposable
 {
     private const int ObjectBytes = 1000;
+    private const string Huge = "a-huge-one";
 
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly ModelStore _store = new();
@@ -127,6 +128,46 @@ public sealed class SharedCopySpecs : IMigrationCluster, IDisposable
         Assert.Equal((1, 0), await RowAsync("local") is var row ? (row.Versions, row.RemoteVersions) : default);
     });
 
+    [Theory]
+    [InlineData("weak", false)]
+    [InlineData("other", true)]
+    public Task Version_that_does_not_fit_should_not_hold_up_its_bucket(string remote, bool isBesideSlow) => Task.Run(async () =>
+    {
+        _plan = new SpacePlan(Needed: 90_000, Room: 100_000);
+        if (isBesideSlow)
+            await StartAsync("a-slow", "limited", objects: 40, bytesPerSecond: 1);
+        _source.Put("logs", Huge, isNull: true, MigratingGateway.OldMs, new byte[200_000]);
+        await StartAsync("logs", remote, objects: 5);
+
+        await CopyAsync(seconds: 30);
+
+        Assert.Equal(1, (await RowAsync("logs")).RemoteVersions);
+    });
+
+    [Fact]
+    public Task Version_that_does_not_fit_should_be_named_during_a_slow_pass() => Task.Run(async () =>
+    {
+        _plan = new SpacePlan(Needed: 50_000, Room: 100_000);
+        _source.Put("logs", Huge, isNull: true, MigratingGateway.OldMs, new byte[200_000]);
+        await StartAsync("logs", "other", objects: 100, bytesPerSecond: ObjectBytes / 10);
+
+        await CopyAsync(seconds: 30);
+
+        Assert.Contains($"lack the room for {Huge}", (await RowAsync("logs")).Error, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task Cancelled_migration_should_not_fetch_what_waited_for_bandwidth() => Task.Run(async () =>
+    {
+        await StartAsync("slow", "limited", objects: 40, bytesPerSecond: 1);
+        await CopyAsync(seconds: 3);
+
+        await ChangeAsync(new() { Bucket = "slow", Cancel = true });
+        await CopyAsync(seconds: 5);
+
+        Assert.Equal(1, _store.Bodies);
+    });
+
     public void Dispose()
     {
         _end.Cancel();
@@ -146,7 +187,8 @@ public sealed class SharedCopySpecs : IMigrationCluster, IDisposable
     private ModelMigrationSource Open(RemoteRow remote) => new(
         _source, () => remote.Name == "away" ? throw new RemoteStoreException(RemoteStoreFault.Unusable, "") : Task.CompletedTask)
     {
-        IsOnDrives = remote.Name == "drives",
+        IsOnDrives = remote.Name is "drives" or "weak",
+        IsWeak = remote.Name == "weak" ? key => key == Huge : null,
     };
 
     private Task<CommandResult> ChangeAsync(ChangeMove change) => _store.MustAsync(new Command { ChangeMove = change });

@@ -196,6 +196,10 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
 
     public bool IsOnDrives { get; init; }
 
+    public Func<string, bool>? IsWeak { get; init; }
+
+    public Task<Func<string, bool>?> FindWeakestKeysAsync(CancellationToken cancel) => Task.FromResult(IsWeak);
+
     public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)
         => AskAsync(() => buckets.List(bucket, prefix, after, next, limit), cancel);
