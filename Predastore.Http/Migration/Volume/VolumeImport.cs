@@ -166,13 +166,15 @@ public sealed partial class VolumeImport(VolumeImportOptions? options, MinioAcce
     private async Task PrepareAsync(
         Gate gate, VolumeMigrations migrations, VolumeImportState? begun, string rootUser, JobRound round)
     {
-        // This comes first, because the drives of other hosts would look missing below that level.
-        bool needsDrives = options!.Mode == VolumeImportMode.Takeover || options.Kms.Name.Length > 0;
+        // This comes first, because the drives of other hosts would look missing below that level. And while a rollback is
+        // possible, no import may begin: version 0.6.0 could neither check nor finish it.
+        bool needsDrives = options!.Mode == VolumeImportMode.Takeover || options.Kms.Name.Length > 0 || begun is null;
         await migrations.RequireLevelAsync(needsDrives ? Feature.MinioDrives : Feature.VerifiedMoves, round.Cancel);
         await RequireSameDeploymentAsync(begun, round.Cancel);
         (MinioShape shape, DriveMap map) = await options.InspectAsync(access.NewCalls(), round.Cancel);
         var state = new VolumeImportState(VolumeImportPhase.Preparing, shape.Id, map.LastUsed, Diverged: false)
         {
+            Digest = begun?.Digest ?? 0,
             Pools = shape.Pools,
             Parity = shape.Parity,
             Began = begun?.Began ?? Math.Max(gate.Time.GetUtcNow().UtcTicks, map.LastUsed),

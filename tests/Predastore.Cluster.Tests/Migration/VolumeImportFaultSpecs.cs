@@ -128,7 +128,7 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
     }
 
     [SkippableFact]
-    public async Task Store_of_the_last_release_should_begin_an_import_but_none_with_a_key()
+    public async Task Store_of_the_last_release_should_begin_an_import_only_after_the_upgrade_is_finished()
     {
         string old = OlderPrograms.Require(OlderPrograms.Last);
         await WithMinioAsync((minio, _) => minio.McAsync("mc mb old/files; echo text | mc pipe old/files/key"));
@@ -136,9 +136,10 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         await StartOldAsync(old, line[0]);
         await Server.Process.KillAsync();
 
-        Server.Variables[TakeoverLab.KmsVariable] = OtherStore.KmsSecret;
         Assert.Contains("s3d admin upgrade finish", await FailedStartAsync(line));
-        Server.Variables.Remove(TakeoverLab.KmsVariable);
+        await Server.StartAsync(line[0]);
+        await Server.TypeAsync("admin upgrade finish");
+        await Server.Process.KillAsync();
         await Server.StartAsync(line);
         await WaitForLogAsync("is complete");
         using AmazonS3Client s3 = Server.Client();
