@@ -13,21 +13,39 @@ failure_row() {
 }
 
 # Prints the rows of a project's run. A run that broke off has failed, whatever its tests did until then.
-#   project_rows PROJECT TRX-FILE LOG-FILE
+# So has one without tests, and one whose exit code no test explains: the cleanup of a fixture has no row.
+#   project_rows PROJECT TRX-FILE LOG-FILE EXIT-CODE
 project_rows() {
-  local broke_off='test run (was )?(aborted|canceled)|test host process crashed|running when the crash occurred'
+  local rows broke_off='test run (was )?(aborted|canceled)|test host process crashed|running when the crash occurred'
   if [[ ! -s $2 ]]; then
     tail -n 8 "$3" | failure_row "$1" "$1 wrote no results"
     return
   fi
-  awk -v project="$1" -f "$(dirname "${BASH_SOURCE[0]}")/trx.awk" "$2"
+  rows=$(awk -v project="$1" -f "$(dirname "${BASH_SOURCE[0]}")/trx.awk" "$2")
+  [[ -z $rows ]] || printf '%s\n' "$rows"
   if grep -qiE "$broke_off" "$3"; then
     # The tests that were running come first: one of them is the cause.
     {
       sed -n '/running when the crash occurred/,/^ *$/p' "$3"
       grep -iE -A 3 -m 1 "$broke_off" "$3"
     } | failure_row "$1" "$1 broke off"
+  elif [[ -z $rows ]]; then
+    tail -n 8 "$3" | failure_row "$1" "$1 ran no test"
+  elif (($4 != 0)) && ! grep -q '^failed' <<< "$rows"; then
+    { grep -A 8 -m 1 'Cleanup Failure' "$3" || tail -n 8 "$3"; } | failure_row "$1" "$1 failed outside its tests"
   fi
+}
+
+# Prints a failure for each test that the file $1 names and that is not among the rows on standard input.
+missing_tests() {
+  awk -F '\t' -v OFS='\t' -v list="$1" '
+    { sub(/\(.*/, "", $4); seen[$4] }
+    END {
+      while ((getline name < list) > 0) {
+        sub(/^Predastore\./, "", name)
+        if (!(name in seen)) print "failed", "test.sh", 0, name, "It was chosen, and has not run.", ""
+      }
+    }'
 }
 
 # Prints a row for each seed in the output of whole-store.sh. A run that broke off has failed, too.

@@ -49,6 +49,9 @@ if [[ " $*" == *" -"* ]]; then
 fi
 WORDS=$(printf '%s\n' "$@")
 [[ $MODE == quick ]] || export CLIENT_RETRY=1
+# Variables that were exported for another run must not change the gate's seeds, sizes or program, or let it write expected results.
+[[ $MODE != gate ]] || unset TEST_SEED TEST_HANG_SECONDS S3D_PROGRAM PREDASTORE_{EXPLORE,FLIPS,SPEED_GOALS} FOREIGN_SEEDS \
+  "${!PREDA_@}" "${!CHAOS_@}" "${!WRITE_@}" "${!GOLDEN_@}" "${!PREDASTORE_FUZZ_@}"
 case $MODE in
   quick | gate) export TEST_HANG_SECONDS=${TEST_HANG_SECONDS:-180} ;;
   full) export PREDA_FULL=1 CHAOS_ROUNDS=${CHAOS_ROUNDS:-5} && use_fresh_seed ;;
@@ -144,7 +147,7 @@ choose_long() {
 }
 
 run_project() {
-  local project=$1 name phase filter settings=()
+  local project=$1 name phase filter settings=() code=0
   name=$(basename "$project")
   phase="$(short_names "$name") tests"
   filter=$(tier_filter "$name" "${CHOSEN_TIERS[@]}")
@@ -172,10 +175,10 @@ run_project() {
   timed "$phase" \
     dotnet test "$project" -c "$CONFIGURATION" --no-build --results-directory "$RESULTS/$name" --logger "trx;LogFileName=$name.trx" \
     --logger 'console;verbosity=normal' --filter "$filter" --blame-hang-timeout "$HANG_LIMIT" --blame-hang-dump-type none \
-    ${settings[@]+"${settings[@]}"} > "$output" 2>&1 < /dev/null 9>&- || true
+    ${settings[@]+"${settings[@]}"} > "$output" 2>&1 < /dev/null 9>&- || code=$?
   grep -av '^ *Passed ' "$output" > "$log" || true
   rm "$output"
-  project_rows "$name" "$RESULTS/$name/$name.trx" "$log" | judge > "$rows.new"
+  project_rows "$name" "$RESULTS/$name/$name.trx" "$log" "$code" | judge > "$rows.new"
   mv "$rows.new" "$rows"
   echo "$(count_rows < "$rows") ($((SECONDS - started)) s) $name"
   grep -sho 'Seeds of [^<&]*' "$RESULTS/$name/$name.trx" | sort -u || true
@@ -239,7 +242,7 @@ build_program() {
 }
 
 finish() {
-  local rows log counts
+  local rows log counts missing
   if ! grep -qsE '^(passed|failed)' "$RESULTS"/*.rows; then
     echo "The arguments match no test that runs here." | failure_row test.sh "no test ran" > "$RESULTS/none.rows"
   fi
@@ -250,6 +253,8 @@ finish() {
     grep -vE '^\[xUnit|^ *Skipped ' "$log" | grep -E -A 25 '^ *Failed |Unhandled|aborted' | head -n 200 || true
   done
   if [[ $MODE == long ]]; then
+    missing=$(cat "$RESULTS"/*.rows | missing_tests "$LONG_TESTS")
+    [[ -z $missing ]] || echo "$missing" > "$RESULTS/missing.rows"
     cat "$RESULTS"/*.rows | print_table
   else
     cat "$RESULTS"/*.rows | print_slowest
@@ -308,7 +313,8 @@ if ! (with_lock "$ROOT/artifacts/build.lock" build_projects "${chosen[@]}"); the
   echo "0 passed, 1 failed"
   exit 1
 fi
-[[ -z ${preparing:-} ]] || wait "$preparing" || true
+[[ -z ${preparing:-} ]] || wait "$preparing" \
+  || echo "See the output above." | failure_row lint "lint or the downloads broke off" > "$RESULTS/prepare.rows"
 [[ $MODE != long ]] || choose_long "$@"
 
 run_together() {
@@ -347,7 +353,7 @@ run_all() {
   local project started=$SECONDS
   ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
   if [[ $MODE == gate ]]; then timed "quick tests and planted bugs" run_without_programs; else (run_without_programs); fi
-  if ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
+  if [[ $MODE != long ]] && ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
     echo "--- after $SECONDS s, all but the cluster tests: $(cat "$RESULTS"/*.rows | count_rows)"
   fi
   # The older releases, too.

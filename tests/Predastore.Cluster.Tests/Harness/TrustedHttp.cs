@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Amazon.Runtime;
+using Predastore.Testing;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -13,7 +14,7 @@ internal sealed class TrustedHttp(string caFile, Action<string>? sent = null) : 
     public bool KeepsAlive { get; init; }
 
     public override HttpClient CreateHttpClient(IClientConfig clientConfig) =>
-        new(new Overheard(CreateHandler(), sent)) { Timeout = clientConfig.Timeout ?? TimeSpan.FromSeconds(100) };
+        new(new Overheard(CreateHandler(), sent)) { Timeout = clientConfig.Timeout ?? WaitLimit.Seconds(100) };
 
     // The cache belongs to one S3 client, so a test that kills nodes shares no connection with another.
     public override bool UseSDKHttpClientCaching(IClientConfig clientConfig) => KeepsAlive;
@@ -23,7 +24,7 @@ internal sealed class TrustedHttp(string caFile, Action<string>? sent = null) : 
     public SocketsHttpHandler CreateHandler() => new()
     {
         SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = Trust(caFile) },
-        ConnectTimeout = TimeSpan.FromSeconds(5),
+        ConnectTimeout = WaitLimit.Seconds(5),
         UseProxy = false,
         AllowAutoRedirect = false,
     };

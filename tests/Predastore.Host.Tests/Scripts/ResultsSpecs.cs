@@ -33,6 +33,26 @@ public sealed class ResultsSpecs : FolderSpecs
     public async Task Skip_should_fail_unless_it_has_the_allowed_reason(string allowed, string outcome, string why, string counts)
         => Assert.Equal([counts], await RunAsync([Result("A.Tests.B", outcome, why)], $"judge_skips '{allowed}' | count_rows"));
 
+    // The cleanup of a fixture fails after its tests have passed, and only the exit code shows that.
+    [Theory]
+    [InlineData("Passed", 0, "1 passed, 0 failed")]
+    [InlineData("Passed", 1, "1 passed, 1 failed")]
+    [InlineData("Failed", 1, "0 passed, 1 failed")]
+    [InlineData(null, 0, "0 passed, 1 failed")]
+    public async Task Project_should_fail_if_its_run_fails_or_has_no_test(string? outcome, int code, string counts)
+        => Assert.Equal(
+            [counts + ", 0 skipped"], await RunAsync(outcome is null ? [] : [Result("A.B", outcome, "")], "count_rows", code));
+
+    [Fact]
+    public async Task Chosen_test_that_has_not_run_should_be_named()
+    {
+        await File.WriteAllTextAsync(Temp["chosen"], "Predastore.A.Tests.Ran\nPredastore.A.Tests.Lost\n");
+
+        string[] rows = await RunAsync([Result("A.Tests.Ran(row: 1)", "Passed", "")], "missing_tests chosen");
+
+        Assert.Matches("^failed\t.*\tA.Tests.Lost\t", Assert.Single(rows));
+    }
+
     [Theory]
     [InlineData("Http.Tests Quick", "Tier!=Gate&Tier!=Full&Tier!=Long&Tier!=Script")]
     [InlineData("Http.Tests Quick Gate", "Tier!=Full&Tier!=Long&Tier!=Script")]
@@ -82,10 +102,10 @@ public sealed class ResultsSpecs : FolderSpecs
         </UnitTestResult>
         """;
 
-    private async Task<string[]> RunAsync(IEnumerable<string> results, string command)
+    private async Task<string[]> RunAsync(IEnumerable<string> results, string command, int code = 0)
     {
         await File.WriteAllTextAsync(Temp["trx"], $"<TestRun><Results>{string.Concat(results)}</Results></TestRun>");
-        string script = $"source \"$0\"; project_rows A trx /dev/null | {command}";
+        string script = $"source \"$0\"; project_rows A trx /dev/null {code} | {command}";
         string library = Path.Combine(Checkout.Root, "scripts", "results.sh");
         var start = new ProcessStartInfo("bash", ["-c", script, library]) { WorkingDirectory = Temp.Path };
         string output = (await ExternalProgram.RunAsync(start, TimeSpan.FromMinutes(3))).Output;
