@@ -26,6 +26,9 @@ internal sealed class NodeMirror(ClusterNodeSettings settings, ReplicaMirror mir
 
     public ReplicaMirror Mirror => mirror;
 
+    /// <inheritdoc cref="ReplicaMirror.SafeCopies"/>
+    public int SafeCopies => mirror.SafeCopies(FailedDisks());
+
     /// <summary>How many copies there should be.</summary>
     public int Wanted => _wanted;
 

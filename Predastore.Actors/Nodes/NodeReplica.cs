@@ -262,7 +262,7 @@ internal sealed class NodeReplica : IDisposable
             BytesReserved = new SpaceBudget(space).Floor(SpaceUse.Shards),
             MetadataFloor = new SpaceBudget(space).Floor(SpaceUse.Metadata),
             FileSystem = _space.FileSystem,
-            Copies = (uint)(_copies?.Mirror.Copies ?? 0),
+            Copies = (uint)(_copies?.SafeCopies ?? 0),
             CopiesWanted = (uint)(_copies?.Wanted ?? 0),
             CopiesPossible = (uint)(_copies?.Possible ?? 1),
             LastTerm = replica.LastTerm,

@@ -121,6 +121,14 @@ internal sealed class ReplicaMirror : IDisposable
     /// <summary>The directories of the current copies.</summary>
     public string[] MemberDirectories => [.. _set.Members.Select(place => place.Folder)];
 
+    /// <summary>
+    /// The copies that the status may promise. A start needs a minimum of stamps too, so a disk that has replaced a lost one
+    /// protects nothing until it has its stamp.
+    /// </summary>
+    /// <param name="failedDisks">The status already counts these as lost, as it does a place with a trouble.</param>
+    public int SafeCopies(IReadOnlyCollection<string> failedDisks) => Math.Max(1, Copies - _set.Places.Count(
+        place => _set.Needed > 1 && place is { Id: 0, Trouble: null, Disk: { } disk } && !failedDisks.Contains(disk)));
+
     /// <summary>Runs a change of the state. If its disk hangs, the next member takes over.</summary>
     public void Apply(ApplyStage stage, Action change) => _databases.Applying.Calls.RunShort(stage, change);
 

@@ -29,6 +29,24 @@ public sealed class ReplicaMirrorSpecs : IDisposable
         }
     }
 
+    [Fact]
+    public void New_disk_without_a_copy_should_count_only_once_it_has_its_stamp()
+    {
+        Begin(_replica);
+        _replica.Stop();
+        _replica.Replace(3);
+        _replica.Start();
+        Assert.Equal((3, 2, 3), (_replica.Copies, _replica.Mirror.SafeCopies([]), _replica.Mirror.SafeCopies([_replica[3]])));
+
+        _replica.Keep();
+
+        Assert.Equal(3, _replica.Mirror.SafeCopies([]));
+        _replica.Stop();
+        _replica.Replace(1);
+        _replica.Replace(2);
+        _replica.Start();
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
