@@ -14,7 +14,7 @@ namespace Predastore.Http.Tests.Rights;
 [Trait("Tier", "Full")]
 public sealed class DrawnRightsSpecs(ITestOutputHelper output)
 {
-    private const int DisagreementsShown = 5;
+    private const int DisagreementsShown = 5, OfEachAnswerMin = 5, MoreDrawsMax = 6_000;
 
     [Fact]
     public async Task Answer_store_explanation_and_rules_should_agree()
@@ -22,7 +22,7 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
         int draws = Number("RIGHTS_DRAWS") ?? 2_000, first = Number("RIGHTS_SEED") ?? Seeds.Next() % 1_000_000;
         await using FakeProvider login = await FakeProvider.StartAsync();
         var outcomes = new List<Outcome>();
-        for (int seed = first; outcomes.Count < draws; seed++)
+        for (int seed = first; outcomes.Count < draws + (Gaps(outcomes).Any() ? MoreDrawsMax : 0); seed++)
             outcomes.AddRange(await Drawing.RunAsync(seed, login));
 
         Outcome[] wrong = [.. outcomes.Where(outcome => outcome.Disagreement is not null)];
@@ -31,14 +31,7 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
         foreach (IGrouping<string, Outcome> kind in wrong.GroupBy(outcome => $"{outcome.Caller} {outcome.Route?.Name}"))
             output.WriteLine($"{kind.Count()} of this kind: {kind.First().Disagreement!.Split('\n')[0]}");
         Assert.True(wrong.Length == 0, string.Join("\n", wrong.Take(DisagreementsShown).Select(outcome => outcome.Disagreement)));
-
-        // Draws that are all denied, or that leave a route out, would prove nothing. A user of another account is allowed less
-        // often than the others, because both accounts must allow the request.
-        Assert.Empty(Drawing.AllRoutes.Except(outcomes.Select(outcome => outcome.Route)));
-        Assert.All(
-            outcomes.GroupBy(outcome => outcome.Caller),
-            kind => Assert.InRange(
-                kind.Average(outcome => outcome.IsAllowed ? 1d : 0), kind.Key == CallerKind.OtherUser ? 0.02 : 0.03, 0.99));
+        Assert.Empty(Gaps(outcomes));
     }
 
     /// <summary>Few seeds draw a policy with s3:prefix and a route that is not implemented.</summary>
@@ -59,6 +52,16 @@ public sealed class DrawnRightsSpecs(ITestOutputHelper output)
             await door.DisposeAsync();
         }
     }
+
+    // Draws that are all denied, or that leave a route out, would prove nothing. Some callers are rarely allowed.
+    private static IEnumerable<string> Gaps(List<Outcome> outcomes) =>
+    [
+        .. Drawing.AllRoutes.Except(outcomes.Select(outcome => outcome.Route)).Select(route => $"no draw of {route!.Name}"),
+        .. from kind in Enum.GetValues<CallerKind>()
+           from isAllowed in (bool[])[true, false]
+           where outcomes.Count(outcome => (outcome.Caller, outcome.IsAllowed) == (kind, isAllowed)) < OfEachAnswerMin
+           select $"{kind} is too rarely {(isAllowed ? "allowed" : "denied")}",
+    ];
 
     private static int? Number(string variable)
         => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
