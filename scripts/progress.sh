@@ -15,6 +15,8 @@ print_progress() {
   done
   if ((${#parts[@]} > 0)); then
     echo "tests finished: $(printf '%s, ' "${parts[@]}" | sed 's/, $//')"
+  elif [[ -e $1/whole-store.log ]]; then
+    echo "seeds of the whole-store test finished: $(grep -cE '^[[:alpha:]]+ +seed [0-9]' "$1/whole-store.log" || true)"
   elif [[ -e $1/build.log ]] && ! grep -qs 'Time Elapsed' "$1/build.log"; then
     echo "projects built: $(grep -c ' -> ' "$1/build.log" || true)"
   elif [[ -e $1/native.log ]] && ! grep -q '^native build' "$1/phases"; then
