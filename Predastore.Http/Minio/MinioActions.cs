@@ -68,6 +68,9 @@ internal sealed class MinioActions
             : Names(pair.Key) && !Names(pair.Value) && !(isDeny && pair.Key == DeleteVersion))
         .Select(pair => pair.Key);
 
+    /// <summary>The same for the NotAction of a Deny.</summary>
+    public IEnumerable<string> SparedOnlyThere() => Names(List) != Names(ListVersions) ? [ListVersions] : [];
+
     /// <summary>True for an action on the ACL of an object. MinIO checks the permission on its bucket.</summary>
     public static bool IsObjectAcl(S3Action action)
         => action.Resource == S3ResourceType.Object && Guards.ContainsKey(action.Name);
@@ -83,7 +86,8 @@ internal sealed class MinioActions
     /// <param name="isDeny">True in the NotAction of a Deny, false in an Allow.</param>
     public bool Permits(S3Action action, bool isDeny) => action.Name switch
     {
-        ListVersions => Names(List) || Names(ListVersions),
+        // MinIO lists versions if either action is allowed, and a Deny cannot know which of them another statement allows.
+        ListVersions => isDeny ? Names(List) && Names(ListVersions) : Names(List) || Names(ListVersions),
         DeleteVersion => Names(Versions[DeleteVersion]) && (!isDeny || Names(DeleteVersion)),
         VersionAttributes => Names(VersionAttributes) && Names(GetVersion),
         string name when Versions.TryGetValue(name, out string? instead) => Names(instead),

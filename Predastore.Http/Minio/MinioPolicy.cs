@@ -240,12 +240,15 @@ internal sealed class MinioPolicy(string? bucket = null)
     private MinioRights[] PartsOf(MinioRights named)
     {
         MinioRights rights = named.Convert();
-        if (!named.ListsPermitted)
+        _remarks.AddRange(named.StricterPatterns()
+            .Select(pattern => $"Stricter in Predastore: {pattern} also matches buckets, and in MinIO it matched only objects"));
+        if (!named.ListsPermitted || !named.Allows)
         {
-            _remarks.AddRange(new MinioActions(named.Actions).ForbiddenOnlyHere(isDeny: !named.Allows)
+            var listed = new MinioActions(named.Actions);
+            _remarks.AddRange((named.ListsPermitted ? listed.SparedOnlyThere() : listed.ForbiddenOnlyHere(isDeny: !named.Allows))
                 .Select(action => $"Stricter in Predastore: it also denies the requests for {action}, which MinIO allowed"));
         }
-        else if (bucket is not null && named.Allows)
+        else if (bucket is not null)
         {
             MinioRights implied = (named with { IsOfBucket = false }).Convert();
             LosesVersions |= !implied.HasNotActions && implied.Actions.Except(rights.Actions).Any(AnonymousPolicy.IsOfVersions);

@@ -50,15 +50,13 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
     public MinioRights WithObjectPatterns()
     {
         // Version 0.3.0 wrote such patterns on purpose: see WithBuckets.
-        HashSet<string> named = Known(Actions);
-        if (Allows == HasNotResources || OnlyNarrows
-            || !S3Actions.All.Any(one => one.Resource == S3ResourceType.Bucket && named.Contains(one.Name) != HasNotActions))
+        if (Allows == HasNotResources || OnlyNarrows || ObjectPatterns() is not [_, ..] patterns)
             return this;
         return this with { Resources = [.. Resources.Select(WithSlash)] };
 
         string WithSlash(string resource)
         {
-            if (!IsBucketOnly(resource) || !resource.AsSpan().ContainsAny('*', '?') || Resources.Contains(resource + "/*"))
+            if (!patterns.Contains(resource))
                 return resource;
 
             int star = resource.IndexOf('*', StringComparison.Ordinal);
@@ -67,6 +65,9 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
                     + $"Add {resource}/*, or list the buckets");
         }
     }
+
+    /// <summary>The patterns of <see cref="WithObjectPatterns"/> by which a bucket loses here.</summary>
+    public string[] StricterPatterns() => Allows == HasNotResources ? ObjectPatterns() : [];
 
     /// <summary>The Deny of object ACLs that a Deny on their bucket means in MinIO; null if the statement needs none.</summary>
     public MinioRights? OfObjectAcls()
@@ -103,6 +104,16 @@ internal sealed record MinioRights(bool Allows, bool HasNotActions, bool HasNotR
                 $"NotResource with {ambiguous[0]}/* cannot be expressed in Predastore. Write another pattern, or none");
         MinioRights whole = this with { Resources = [.. Resources, .. buckets.Except(ambiguous)] };
         return ambiguous.Length == 0 ? [whole] : [whole, new MinioRights(Allows, HasNotActions: false, HasNotResources: false, actions, ambiguous)];
+    }
+
+    // None unless the statement has an action on buckets.
+    private string[] ObjectPatterns()
+    {
+        HashSet<string> named = Known(Actions);
+        return S3Actions.All.Any(one => one.Resource == S3ResourceType.Bucket && named.Contains(one.Name) != HasNotActions)
+            ? [.. Resources.Where(
+                one => IsBucketOnly(one) && one.AsSpan().ContainsAny('*', '?') && !Resources.Contains(one + "/*"))]
+            : [];
     }
 
     // A pattern stays if all that it matches here is permitted. Any other gives way to the names of its permitted actions.

@@ -73,6 +73,24 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
         Assert.Matches("jwt:sub .* never has a value", Assert.Single(conversion.Losses));
     }
 
+    [Theory]
+    [InlineData("Deny", "Resource")]
+    [InlineData("Allow", "NotResource")]
+    public void Pattern_that_takes_a_right_from_buckets_only_here_should_be_told(string effect, string element)
+    {
+        var conversion = new MinioPolicy();
+        conversion.Convert(JsonElement.Parse(
+            $$"""{"Statement":[{"Effect":"{{effect}}","Action":"s3:PutBucketPolicy","{{element}}":"arn:aws:s3:::*-logs"}]}"""));
+
+        Assert.Contains(conversion.Remarks, remark => remark.Contains("*-logs also matches buckets", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(-17947825, true)]
+    [InlineData(2842, false)]
+    public void Draw_that_has_failed_should_be_denied(int seed, bool isAllowedThere)
+        => Assert.Equal((isAllowedThere, false), Compare(seed));
+
     [Fact]
     [Trait("Tier", "Full")]
     public void Policy_should_allow_what_it_allowed_and_never_more()
@@ -81,28 +99,7 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
         Gen.Int.Seeded().Sample(
             seed =>
             {
-                var random = new Random(seed);
-                JsonObject policy = new() { ["Version"] = "2012-10-17", ["Statement"] = new JsonArray([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StatementOf(random))]) };
-                string bucket = One(random, Buckets), key = One(random, Keys);
-                (string there, string here, bool onObject) = One(random, Requests);
-                string? prefix = there.StartsWith("s3:List", StringComparison.Ordinal) && random.Next(2) == 0 ? "a" : null;
-                bool expected = IsAllowedThere(policy, there, here, $"{bucket}/{(onObject ? key : "")}", prefix);
-
-                var conversion = new MinioPolicy();
-                string? text = conversion.Convert(JsonSerializer.SerializeToElement(policy));
-                Policy[] policies = text is null ? [] : [Policy.Compile(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity), "converted")];
-                var keys = new RequestKeys();
-                if (prefix is not null)
-                    keys.Set("s3:prefix", prefix);
-                var request = new AccessRequest(Bob with { Policies = policies }, here, onObject ? S3Arn.Object(bucket, key) : S3Arn.Bucket(bucket), keys);
-                bool actual = PolicyEngine.Decide(request, new AccessTarget { Owner = Account }).IsAllowed;
-                bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect in "
-                    + "Predastore", StringComparison.Ordinal))
-                    || conversion.Remarks.Any();
-                if (actual != expected && (actual || !mayBeStricter))
-                    throw new InvalidOperationException($"MinIO says {expected} to {here} on {request.Resource} (prefix {prefix}), and this store {actual}\n{policy}\n{text}\n{string.Join("\n", conversion.Losses)}");
-                if (text is not null && MinioRepair.OfIdentity(text) is { } repair)
-                    throw new InvalidOperationException($"A new translation needs no repair\n{text}\n{repair.Text}");
+                (bool expected, bool actual) = Compare(seed);
                 Interlocked.Increment(ref samples);
                 Interlocked.Add(ref allowed, expected ? 1 : 0);
                 Interlocked.Add(ref stricter, actual != expected ? 1 : 0);
@@ -150,6 +147,34 @@ public sealed class MinioPolicySpecs(ITestOutputHelper output)
             Assert.Contains(part, text, StringComparison.Ordinal);
         Assert.Contains(loss ?? "", string.Join("\n", conversion.Losses), StringComparison.Ordinal);
         Assert.Equal(loss is null, conversion.Losses.Count == 0);
+    }
+
+    // Throws if a drawn policy allows more than in MinIO, or less without saying so.
+    private static (bool There, bool Here) Compare(int seed)
+    {
+        var random = new Random(seed);
+        JsonObject policy = new() { ["Version"] = "2012-10-17", ["Statement"] = new JsonArray([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StatementOf(random))]) };
+        string bucket = One(random, Buckets), key = One(random, Keys);
+        (string there, string here, bool onObject) = One(random, Requests);
+        string? prefix = there.StartsWith("s3:List", StringComparison.Ordinal) && random.Next(2) == 0 ? "a" : null;
+        bool expected = IsAllowedThere(policy, there, here, $"{bucket}/{(onObject ? key : "")}", prefix);
+
+        var conversion = new MinioPolicy();
+        string? text = conversion.Convert(JsonSerializer.SerializeToElement(policy));
+        Policy[] policies = text is null ? [] : [Policy.Compile(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), PolicyKind.Identity), "converted")];
+        var keys = new RequestKeys();
+        if (prefix is not null)
+            keys.Set("s3:prefix", prefix);
+        var request = new AccessRequest(Bob with { Policies = policies }, here, onObject ? S3Arn.Object(bucket, key) : S3Arn.Bucket(bucket), keys);
+        bool actual = PolicyEngine.Decide(request, new AccessTarget { Owner = Account }).IsAllowed;
+        bool mayBeStricter = conversion.Losses.Any(loss => !loss.Contains("No effect in "
+            + "Predastore", StringComparison.Ordinal))
+            || conversion.Remarks.Any();
+        if (actual != expected && (actual || !mayBeStricter))
+            throw new InvalidOperationException($"MinIO says {expected} to {here} on {request.Resource} (prefix {prefix}), and this store {actual}\n{policy}\n{text}\n{string.Join("\n", conversion.Losses)}");
+        if (text is not null && MinioRepair.OfIdentity(text) is { } repair)
+            throw new InvalidOperationException($"A new translation needs no repair\n{text}\n{repair.Text}");
+        return (expected, actual);
     }
 
     private static T One<T>(Random random, T[] of) => of[random.Next(of.Length)];
