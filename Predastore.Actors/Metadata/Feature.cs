@@ -389,6 +389,12 @@ public static class Feature
     /// <summary>A migration plans its space, records what proves each copy, and can delete migrated keys at its source.</summary>
     public const uint Reclaim = 7;
 
+    /// <summary>No copy, rename, completion or rewind restore makes a version of data that is known to be lost.</summary>
+    public const uint LostSources = 7;
+
+    /// <summary>A rewind restore gives a version ID to a null version that a newer one has succeeded.</summary>
+    public const uint RenamedNullVersions = 7;
+
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
     public const uint MinioDrives = 7;
 

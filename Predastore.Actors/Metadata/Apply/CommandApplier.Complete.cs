@@ -34,6 +34,9 @@ internal sealed partial class CommandApplier
         }
 
         if (ResolveParts(complete, named, out List<PartRow> parts) is { } wrong) return wrong;
+        // A replica or a restored version is listed as lost and repaired from its source. Only a client can send the part again.
+        if (complete.Merge is null && _rows.GuardsLostData && parts.Find(part => _rows.IsLost(part.DataId)) is { } lost)
+            return Refuse(ResultCode.ResultInvalidPart, $"The data of part {lost.Number} is lost. Upload that part again.");
         if (upload.InnerSeal?.Kind == InnerSealKind.InnerSealCustomer && !complete.CustomerKey && HaveChecksums(upload, parts))
             return Refuse(ResultCode.ResultInvalidRequest, "The parts have checksums and are sealed with a key of the client. Send the key to complete the upload.");
         ulong size = 0;

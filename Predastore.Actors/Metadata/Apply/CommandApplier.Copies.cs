@@ -13,6 +13,7 @@ internal sealed partial class CommandApplier
     private CommandResult? CopyFrom(CopySource source, BucketRow target, VersionRow row)
     {
         if (FindSource(source) is not { } from) return SourceGone();
+        if (_rows.GuardsLostData && _rows.IsLost(from)) return SourceLost();
         if (from.InnerSeal is null != row.InnerSeal is null) return Refuse(ResultCode.ResultInvalidArgument, "inner seal");
         bool foreign = from.BucketId != target.Id;
         switch (from.DataCase)
@@ -50,6 +51,7 @@ internal sealed partial class CommandApplier
         if (put is not { Data: null, Fill: null, Link: null, Shared.DataId.Length: HashBytes } || !part.InnerSalt.IsEmpty)
             return Refuse(ResultCode.ResultInvalidArgument, "this part cannot share data");
         if (_rows.Data(put.Shared.DataId) is not { } data) return SourceGone();
+        if (_rows.GuardsLostData && _rows.IsLost(data.DataId)) return SourceLost();
 
         // The quota was checked with this size. It also refuses SSE-C and SSE-KMS data, which is longer than its plaintext.
         if (data.Size != part.Size) return Refuse(ResultCode.ResultInvalidArgument, "the part and its data differ in size");
@@ -72,6 +74,10 @@ internal sealed partial class CommandApplier
     }
 
     private static CommandResult SourceGone() => Refuse(ResultCode.ResultConflict, "the source version is gone");
+
+    private static CommandResult SourceLost() => Refuse(
+        ResultCode.ResultInvalidRequest,
+        "The data of the source object is lost. An administrator can repair it with 's3d admin damage restore'.");
 
     private static CommandResult NoKey() =>
         Refuse(ResultCode.ResultInvalidArgument, "a data key of the source is not wrapped for the target bucket");

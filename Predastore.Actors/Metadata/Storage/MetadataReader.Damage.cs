@@ -10,6 +10,15 @@ public partial class MetadataReader
     internal IEnumerable<(ByteString Id, uint Part)> DataIdsOf(VersionRow row)
         => row.DataId.IsEmpty ? DataIdsOfUpload(row.PartsId) : [(row.DataId, 0)];
 
+    /// <summary>True if some data is lost or given up, and no new version may refer to it.</summary>
+    internal bool GuardsLostData
+        => Counters().Loss is { LostRows: > 0 } or { GivenUpRows: > 0 } && Cluster()!.FeatureLevel >= Feature.LostSources;
+
+    /// <summary>True if the data of a version, or of one of its parts, is lost. Ask <see cref="GuardsLostData"/> first.</summary>
+    internal bool IsLost(VersionRow row) => DataIdsOf(row).Any(data => IsLost(data.Id));
+
+    internal bool IsLost(ByteString dataId) => !dataId.IsEmpty && Heal(dataId) is { IsLost: true };
+
     internal IEnumerable<(ByteString Id, uint Part)> DataIdsOfUpload(ByteString uploadId)
         => PartsWithData(uploadId).Select(part => (part.DataId, part.Number));
 

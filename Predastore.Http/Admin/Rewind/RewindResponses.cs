@@ -84,8 +84,8 @@ public sealed record RewindPlan(
 
 /// <summary>What a restore does with one key.</summary>
 /// <param name="Outcome">
-/// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, recreated,
-/// renamed, unprotected or denied.
+/// restored, replaced, deleted or versions-restored; if it is left out: changed, refused, evicted, versions-evicted, lost,
+/// versions-lost, recreated, renamed, unprotected or denied.
 /// </param>
 /// <param name="Reason">Why it is left out, in words; otherwise null.</param>
 public sealed record RewindKey(string Key, string Outcome, string? Reason);

@@ -63,6 +63,8 @@ internal static class RewindViews
         KeyResult.Changed => new(one.Key, "changed", "changed meanwhile"),
         KeyResult.Evicted => new(one.Key, "evicted", "evicted for space"),
         KeyResult.VersionsEvicted => new(one.Key, "versions-evicted", "some deleted versions were evicted for space"),
+        KeyResult.Lost => new(one.Key, "lost", "its data is lost; see 's3d admin damage list'"),
+        KeyResult.VersionsLost => new(one.Key, "versions-lost", "the data of some deleted versions is lost"),
         KeyResult.Recreated => new(one.Key, "recreated", "recreated after the deletion"),
         KeyResult.Renamed => new(one.Key, "renamed", "renamed, so the object stays under its new key"),
         KeyResult.Unprotected => new(one.Key, "unprotected", "a version stays public or unlocked; change it by its version ID"),

@@ -1,21 +1,18 @@
-using Google.Protobuf;
 using Microsoft.Extensions.Logging.Testing;
 using Predastore.Actors.Client;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Tests.Rewind;
 using static Predastore.Actors.Metadata.GiveUpOutcome;
 
 namespace Predastore.Actors.Tests.Metadata;
 
-public sealed class LossSpecs : HistoryBench
+public sealed class LossSpecs : LossBench
 {
     private readonly FakeLogger _log = new();
 
     public LossSpecs()
     {
-        Run(new() { RaiseLevel = new() { Level = 5 } });
         Run(new() { RaiseLevel = new() { Level = Feature.Losses } });
         Run(new() { CountShapes = new() { Limit = 1 } });
     }
@@ -229,15 +226,7 @@ public sealed class LossSpecs : HistoryBench
     private static string Describe(DamagedVersion one) => $"{one.Bucket}/{one.Key} {one.Place.ToString()["Place".Length..]}"
         + (one.Data[0].Part > 0 ? $" {one.Data[0].Part}" : "") + (one.IsBucketDeleted ? " deleted" : "");
 
-    private DataRow DataOf(string bucket, string key) => Bench.Get(bucket, key, data: true).Data;
-
     private DamageCounts Counts() => DamageCounts.Of(Bench.Ask(new() { GetCluster = new() }));
-
-    private LossVerdict Verdict(DataRow data, uint[]? bad = null)
-        => new() { DataId = data.DataId, Generation = data.Generation, ReadIndex = Bench.Index, BadShards = { bad ?? [0, 1] } };
-
-    private void Lose(params DataRow[] rows)
-        => Array.ForEach(rows, row => Run(new() { ChangeLoss = new() { Verdict = Verdict(row) } }));
 
     private DamagedVersion[] Lost() => List(new() { States = { DamageState.DamageLost } });
 
@@ -255,33 +244,6 @@ public sealed class LossSpecs : HistoryBench
 
     private Task SurveyAsync()
         => new LossSurveyJob(new Leader(Bench), TimeProvider.System, _log).RunAsync(new JobRound(CancellationToken.None));
-
-    private void Copy(BucketRow bucket, string from, string to)
-    {
-        Position position = Bench.Get(bucket.Name, from).Version.Position;
-        var source = new CopySource { BucketId = bucket.Id, Key = from, Position = position };
-        Run(new() { PutVersion = new() { Bucket = bucket.Name, Version = new() { Key = to }, Source = source } });
-    }
-
-    // Returns the data of its two parts.
-    private DataRow[] Upload(BucketRow bucket, string key, bool completes)
-    {
-        ByteString id = Run(new() { CreateUpload = new() { Bucket = bucket.Name, Upload = new() { Key = key } } }).UploadId;
-        var complete = new CompleteUpload { Bucket = bucket.Name, Key = key, UploadId = id, PartBytesMin = 1 };
-        List<DataRow> data = [];
-        for (uint number = 1; number <= 2; number++)
-        {
-            DataRow row = Bench.Data(Bench.NextWriteId(), bucket.Id);
-            var part = new PartRow { Number = number, Etag = new string('a', 32) };
-            Run(new() { PutPart = new() { Bucket = bucket.Name, Key = key, UploadId = id, Part = part, Data = row } });
-            complete.Parts.Add(new CompletePart { Number = number, Etag = part.Etag });
-            data.Add(Bench.Ask(new() { GetData = new() { DataId = row.ObjectHash } }).Data);
-        }
-
-        if (completes)
-            Run(new() { CompleteUpload = complete });
-        return [.. data];
-    }
 
     private sealed class Leader(Bench bench) : ILeaderRows
     {

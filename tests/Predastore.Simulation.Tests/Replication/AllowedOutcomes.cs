@@ -8,7 +8,6 @@ internal static class AllowedOutcomes
     public static readonly KnownLimit DiffersAfterRestore = new("differs-after-restore");
     public static readonly KnownLimit ForgottenDeletion = new("forgotten-deletion");
     public static readonly KnownLimit ChangedAtTarget = new("changed-at-target");
-    public static readonly KnownLimit OlderNullVersion = new("older-null-version");
     public static readonly KnownLimit RetentionStillRuns = new("retention-still-runs");
     public static readonly KnownLimit DeletedBucket = new("deleted-bucket");
     public static readonly KnownLimit MergePending = new("merge-pending");

@@ -149,14 +149,8 @@ internal sealed partial class StreamJudge(SimCluster source, SimCluster target)
             || DiffersAfterRestore.Allows(source.Ledger.Forked.Contains(slot)
                 || (target.Ledger.Forked.Contains(At(terms, slot)) && due.Any(state => !state.IsLive)))
             || ForgottenDeletion.Allows(due.Any(_forgottenDeletions.Contains))
-            || RetentionStillRuns.Allows(copy?.AwaitsRetentionOf(due) == true)
-            || OlderNullVersion.Allows(
-                copy is { IsLive: true } && Enumerable.Range(from, due.Length).Any(at => IsBelowKeptVersion(states, at, copy)));
+            || RetentionStillRuns.Allows(copy?.AwaitsRetentionOf(due) == true);
     }
-
-    // Rewind has put an older null version back. It does not replace a newer one that the target still has.
-    private static bool IsBelowKeptVersion(ImmutableArray<SlotState> states, int at, SlotState copy)
-        => Stamp.IsBelow(states[at].Row.Position, copy.Row.Position) && states.Take(at).Any(state => state.Core == copy.Core);
 
     // A stream promises nothing for what the target has changed itself.
     private bool IsTouched(Slot slot) => target.Rows.Bucket(slot.Bucket) is { } bucket

@@ -37,7 +37,8 @@ internal sealed class IncidentClient(RewindWorld world, ObjectClient client, Res
     {
         ulong[] changes = [.. key.Changes.Where(index => index < job.Id).SkipWhile(index => !own.Contains(index))];
         string name = $"The undo #{job.Id} of {string.Join(',', own)} ({leftOut})";
-        bool mayChange = changes.Length > 0 && leftOut is null or KeyResult.Unprotected;
+        bool mayChange = changes.Length > 0
+            && leftOut is null or KeyResult.Unprotected or KeyResult.Lost or KeyResult.VersionsLost;
         Check(mayChange || key.Changes.All(index => index < job.Id), $"{name} has changed {key}");
         if (changes.Length == 0)
         {
@@ -49,7 +50,8 @@ internal sealed class IncidentClient(RewindWorld world, ObjectClient client, Res
         string? now = key.ObjectAt(world.Index)?.Content;
         bool isReplaced = before?.Content != key.ObjectAt(changes.Last(own.Contains))?.Content;
         Check(!isReplaced || now == before?.Content, $"{name} has overwritten a later change of {key}");
-        if (wanted is null || !changes.All(own.Contains))
+        bool isLost = leftOut == KeyResult.Lost && wanted is not null && world.Rows.IsLost(wanted.Row);
+        if (wanted is null || isLost || !changes.All(own.Contains))
             return;
         bool isRecreated = changes.Any(index => key.ObjectAt(index - 1) is null && key.ObjectAt(index) is not null)
             || changes.Any(index => key.At(index).Skip(1).ExceptBy(key.At(index - 1).Select(Order), Order).Any());

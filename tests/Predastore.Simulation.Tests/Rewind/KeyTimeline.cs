@@ -1,4 +1,5 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Apply.Rewind;
 
 namespace Predastore.Simulation.Tests.Rewind;
 
@@ -22,6 +23,9 @@ internal sealed class VersionState(VersionRow row)
     public bool IsEvicted { get; set; }
 
     public (ulong, uint) Order => (row.Position.Index, row.Position.Place);
+
+    /// <summary>The same for a null version, and for that version after a restore has given it an ID.</summary>
+    public (ulong, uint) Lineage => (row.Position.Index, Math.Min(row.Position.Place, NullVersions.Renamed(row.Position).Place));
 
     public override string ToString() => $"{(row.DeleteMarker ? "marker" : row.Etag[..4])}{row.Tags.FirstOrDefault()?.Value}"
         + $"@{(uint)row.Position.Index:x}{(row.IsNull ? "/null" : "")}{(ObjectAcl.IsPublic(row) ? "/public" : "")}"

@@ -53,10 +53,12 @@ internal sealed class ObjectClient(RewindWorld world)
         foreach (DataRow data in found.Parts.Select(part => part.Data).Append(found.Data).OfType<DataRow>())
             source.Keys.Add(new RewrappedKey { DataId = data.DataId, Key = new WrappedKey { BucketId = target.Id } });
         var put = new PutVersion { Bucket = target.Name, Source = source, Version = new VersionRow(Draft(AnyKey)) { Etag = "" } };
+        bool isLost = world.Rows.IsLost(from);
         CommandResult result = world.Apply(new Command { PutVersion = put });
+        Check(!isLost || result.Code != ResultCode.ResultOk, $"The lost {source} was copied");
         bool needsBytes = from.BucketId != target.Id && (from.Inline is not null || found.Parts.Any(part => part.Data is null));
         Check(
-            result.Version?.Etag == from.Etag || needsBytes || result.Code == ResultCode.ResultQuotaExceeded,
+            result.Version?.Etag == from.Etag || needsBytes || isLost || result.Code == ResultCode.ResultQuotaExceeded,
             $"A copy of {source} got {result}");
         if (source.Until != 0 && result.Code == ResultCode.ResultOk)
             world.Reached.Add("copy from history");

@@ -8,10 +8,13 @@ namespace Predastore.Simulation.Tests.Rewind;
 internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
 {
     private static readonly KnownLimit UnloggedDeletion = new("undelete-without-record"), BlindClone = new("clone-revives-key"),
-        VersionOnTop = new("version-returns-on-top"), NullVersion = new("null-version-stays-erased");
+        VersionOnTop = new("version-returns-on-top");
 
     // Keys of which a client has changed any version since the start, and those whose current version it has changed.
     private readonly HashSet<KeyTimeline> _touched = [], _replaced = [];
+
+    // Keys of which a version was lost at some step.
+    private readonly HashSet<string> _withLoss = [];
 
     public bool HasEnded { get; private set; }
 
@@ -33,6 +36,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         }
 
         entry.Keys.ForEach(CheckWrite);
+        NoteLosses();
         HasEnded = now.State != RestoreState.Running;
         if (now.State == RestoreState.Done)
             CheckResult(now.Counts);
@@ -50,6 +54,14 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             foreach (ulong change in key.Changes.Where(index => index > ticket && index <= Start))
                 NoteChange(key, change);
         }
+    }
+
+    private void NoteLosses()
+    {
+        if (!world.Rows.GuardsLostData)
+            return;
+        _withLoss.UnionWith(world.Model.KeysOf(job.BucketId)
+            .Where(key => key.Between(job.Index, world.Index).Any(version => world.Rows.IsLost(version.Row))).Select(key => key.Key));
     }
 
     private void NoteChange(KeyTimeline key, ulong index)
@@ -82,6 +94,15 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             !mustBePrivate || !key.Live.Except(before).Any(version => ObjectAcl.IsPublic(version.Row)),
             $"{Name} has published {key}");
 
+        VersionState[] added = [.. key.Live.Except(before)];
+        Check(
+            !added.Any(version => world.Rows.IsLost(version.Row)
+                && version.Row.ContentId != key.ObjectAt(world.Index - 1)?.Row.ContentId),
+            $"{Name} has brought back lost data as {key}");
+        Check(key.Live.DistinctBy(version => version.Lineage).Count() == key.Live.Length, $"{Name} has doubled a version of {key}");
+        if (added.Any(version => version.Lineage != version.Order))
+            world.Reached.Add("null version renamed");
+
         if (job.Request.Limits is not null)
             CheckLimits(key, before);
         if (before.Any(version => version is { End: not null, Row.IsNull: false }))
@@ -111,12 +132,17 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
     // A permanently deleted version that comes back with its id may lie above the object.
     private bool KeepsObject(KeyTimeline key) => key.Live is [var top, ..]
         && (top.Content == key.ObjectAt(Start)!.Content
-            || VersionOnTop.Allows(key.Between(0, Start).Any(version => version.Order == top.Order)));
+            || VersionOnTop.Allows(key.Between(0, Start).Any(version => version.Lineage == top.Lineage)));
 
     private void CheckResult(RestoreCounts counts)
     {
         var leftOut = world.LeftOut(job.Id).ToDictionary(one => one.Key, one => one.Result);
         Check(leftOut.Count == counts.Skipped + counts.Kept, $"{Name} has counted {counts}, and names {leftOut.Count} keys");
+        string[] lost = [.. leftOut.Keys.Where(key => leftOut[key] is KeyResult.Lost or KeyResult.VersionsLost)];
+        Check(_withLoss.IsSupersetOf(lost), $"{Name} names intact keys as lost: {string.Join(' ', lost.Except(_withLoss))}");
+        if (lost.Length > 0)
+            world.Reached.Add("lost key named");
+
         // IncidentClient knows who made each change, and checks the objects.
         if (job.Request.Incident is not null)
             return;
@@ -124,7 +150,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         foreach (KeyTimeline source in world.Model.KeysOf(job.BucketId).Where(Covers))
         {
             KeyTimeline key = world.Model.Key(job.TargetId, source.Key);
-            if (IsNewerThanPlan(key) || (job.Request.Limits is not null && leftOut.ContainsKey(key.Key)))
+            if (IsNewerThanPlan(key)
+                || ((job.Request.Limits is not null || _withLoss.Contains(key.Key)) && leftOut.ContainsKey(key.Key)))
                 _touched.Add(key);
             if (_touched.Contains(key) || (IsUndelete && _touched.Contains(source)))
                 continue;
@@ -143,17 +170,15 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
                 now?.Content == expected?.Content || (IsUndelete && !IsClone && (before is null
                     ? UnloggedDeletion.Allows(now is null && HasNoDeletion(key, wanted))
                     : VersionOnTop.Allows(before.End is null && ObjectOf(wanted) is not null
-                        && wanted.Exists(version => (version.Order, version.Content) == (now?.Order, now?.Content))))),
+                        && wanted.Exists(version => (version.Lineage, version.Content) == (now?.Lineage, now?.Content))))),
                 $"{Name} has made '{now}' and not '{expected}' of {source}");
             if (IsUndelete && !IsClone && now == before && now is not null)
                 CheckRecreated(key, now, leftOut.ContainsKey(key.Key));
-            VersionState? missing = wanted.Where(version => !version.Row.DeleteMarker).OrderBy(version => version.Row.IsNull)
+            VersionState? missing = wanted.Where(version => !version.Row.DeleteMarker)
                 .Where(version => !version.Row.IsNull || (version != wanted[0] && !IsUndelete))
                 .Where(version => !(version.IsEvicted && leftOut.ContainsKey(key.Key)))
-                .ExceptBy(key.Live.Select(version => version.Order), version => version.Order).FirstOrDefault();
-            Check(
-                IsClone || missing is null || NullVersion.Allows(missing.Row.IsNull),
-                $"{Name} has not brought back {missing} of {key}");
+                .ExceptBy(key.Live.Select(version => version.Lineage), version => version.Lineage).FirstOrDefault();
+            Check(IsClone || missing is null, $"{Name} has not brought back {missing} of {key}");
             bool isRestored = now is not null && now != before && ObjectOf(wanted) is { IsEvicted: false };
             seen.Restored += isRestored ? 1 : 0;
             seen.Overwritten += isRestored && before is not null ? 1 : 0;
@@ -176,7 +201,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             && key.ObjectAt(index) is null && key.ObjectAt(index - 1) is not null);
         // A version from before the deletion may be current again.
         if (deletion == 0 || key.ObjectAt(deletion - 1) is not { End: not PastCause.Renamed } deleted
-            || deleted.Row.Etag == now.Row.Etag || key.Between(job.Index, deletion).Any(version => version.Order == now.Order))
+            || deleted.Row.Etag == now.Row.Etag || key.Between(job.Index, deletion).Any(version => version.Lineage == now.Lineage))
             return;
         Check(isNamed, $"{Name} does not name the recreated {key}");
         world.Reached.Add("recreated key named");

@@ -22,6 +22,7 @@ public sealed class RewindSimulationSpecs(ITestOutputHelper output)
     [
         "clone KeepNew", "clone Exact", "clone Undelete", "restore of many keys", "restore of a long history",
         "restore skips a key", "delayed unlock", "future marks deleted", "delete marker removed", "evicted key named",
+        "lost key named", "null version renamed",
     ];
 
     [Fact]

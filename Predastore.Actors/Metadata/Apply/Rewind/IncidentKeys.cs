@@ -138,7 +138,7 @@ internal sealed class IncidentKeys(MetadataReader rows, RestorePlan plan, Restor
             return true;
         return found is { IsComplete: true, FirstChange: > 0 } && plan.Covers(key) && plan.Target.RefusalOfKey(key) is null
             && !IsChanged(key, found) && _history.ObjectAt(key, found.FirstChange - 1) is { Evicted: false } wanted
-            && wanted.Version.Etag == etag && admission.MayCopy(wanted.Version)
+            && wanted.Version.Etag == etag && admission.MayCopy(wanted.Version) && !admission.IsLost(wanted.Version)
             && !(visited.Add(key) && IsLastKeyOfObject(key, found, visited));
     }
 

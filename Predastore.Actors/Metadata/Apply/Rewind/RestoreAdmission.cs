@@ -17,6 +17,7 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
     private readonly ulong _recoveredIndex = rows.Counters().Rewind.RecoveredIndex;
     private readonly ulong _privateBelow =
         plan.IsClone || plan.Job.UndeletesBucket ? ulong.MaxValue : rows.Rewind(plan.Target.Id)!.UndeletedIndex;
+    private readonly bool _guardsLostData = rows.GuardsLostData;
 
     // The versions of one key are prepared one after the other.
     private (string? Key, List<Position>? Positions) _privateObjects;
@@ -27,6 +28,9 @@ internal sealed class RestoreAdmission(MetadataReader rows, RestorePlan plan, bo
             && current.Inline?.Sealed == row.Inline?.Sealed && current.Etag == row.Etag && current.Tags.Equals(row.Tags)
             && Equals(current.InnerSeal, row.InnerSeal)
             && (current.Attributes ?? new Attributes()).Equals(row.Attributes ?? new Attributes());
+
+    /// <summary>True if nobody could read this version after its restore.</summary>
+    public bool IsLost(VersionRow row) => _guardsLostData && rows.IsLost(row);
 
     /// <summary>False if the user who started the restore could not copy this version.</summary>
     public bool MayCopy(VersionRow row) => _job.Request.Limits is not { } limits || row.DeleteMarker

@@ -31,6 +31,8 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
 
     private bool IsUndelete => _job.Request.Mode == RestoreMode.Undelete;
 
+    private NullVersions Nulls => field ??= new NullVersions(rows, plan, _history);
+
     private IncidentKeys Incident => field ??= new IncidentKeys(rows, plan, _admission);
 
     public void Run()
@@ -128,13 +130,10 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             .OrderByDescending(row => (row.Version.Position.Index, row.Version.Position.Place, row.Until))
             .DistinctBy(row => row.Version.Slot))
         {
-            if (later.Contains(row.Version.Position) || row.Until > progress.Incident?.LastChange || !CanReinsert(row, progress))
+            if (later.Contains(row.Version.Position) || row.Until > progress.Incident?.LastChange || !IsForReinsertion(row)
+                || Nulls.Defers(row, read, isAll: progress.After.IsEmpty && page.Count < limit, progress))
                 continue;
-            if (row.Evicted)
-                progress.HasEvicted = true;
-            else if (!_admission.MayReinsert(row))
-                progress.HasDenied = true;
-            else if (!Reinsert(row, progress))
+            if (CanReinsert(row, progress) && !Reinsert(row, progress))
                 return false;
         }
 
@@ -150,12 +149,13 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     // The object still exists under its new key.
     private bool IsOnlyRenamed(PastRow row) => IsUndelete && row.Cause == PastCause.Renamed && _job.Request.Keys.Count == 0;
 
+    private bool IsForReinsertion(PastRow past) => !plan.IsClone && !_source.IsUnversioned && !IsOnlyRenamed(past)
+        && _target.RefusalOfKey(past.Version.Key) is null && !(IsUndelete && past.Cause == PastCause.Overwritten);
+
     private bool CanReinsert(PastRow past, KeyProgress progress)
     {
         VersionRow row = past.Version;
-        if (plan.IsClone || _source.IsUnversioned || IsOnlyRenamed(past) || _target.RefusalOfKey(row.Key) is not null)
-            return false;
-        if ((IsUndelete && past.Cause == PastCause.Overwritten) || (row.IsNull && progress.NullVersion is not null))
+        if (row.IsNull && progress.NullVersion is not null)
             return false;
         bool hidesObject = row.DeleteMarker && progress.Current is not null && Stamp.IsBelow(progress.Current, row.Position)
             && (progress.Top is null || Stamp.IsBelow(progress.Top.Position, row.Position));
@@ -163,7 +163,21 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             && rows.ForeignPosition(_target, row.Key, row.ForeignId) is null;
     }
 
+    // False if the restore has failed.
     private bool Reinsert(PastRow past, KeyProgress progress)
+    {
+        if (past.Evicted)
+            progress.HasEvicted = true;
+        else if (!_admission.MayReinsert(past))
+            progress.HasDenied = true;
+        else if (_admission.IsLost(past.Version))
+            progress.HasLost = true;
+        else
+            return TryInsert(past, progress);
+        return true;
+    }
+
+    private bool TryInsert(PastRow past, KeyProgress progress)
     {
         VersionRow row = _admission.Prepare(past, CurrentBefore(past.Version.Key, progress));
         if (!_admission.TryAdmit(past, row, replaced: null))
@@ -182,13 +196,16 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
 
     private void MakeCurrent(string key, KeyProgress progress, bool isChanged)
     {
+        PastRow? wanted = FindLive(key) is { } live && !live.Version.Position.Equals(progress.Top?.Position)
+            ? BucketSnapshot.Higher(progress.Best, live)
+            : progress.Best;
+        if (Nulls.WithVersionId(progress, wanted) is { } renamed && !Reinsert(renamed, progress))
+            return;
+
         // A dry run has not stored the versions that came back.
         VersionRow? current = rows.Newest(_target, key);
         bool cameBack = progress.Top is not null && (current is null || !Stamp.IsBelow(progress.Top.Position, current.Position));
         current = cameBack ? progress.Top : current;
-        PastRow? wanted = FindLive(key) is { } live && !live.Version.Position.Equals(progress.Top?.Position)
-            ? BucketSnapshot.Higher(progress.Best, live)
-            : progress.Best;
         bool hadObject = progress.Current is not null;
 
         if (_isLevel5 && IsUndelete && !plan.IsClone && hadObject && !cameBack && current is not null
@@ -199,10 +216,12 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
         bool isAsWanted = _job.Request.Limits is not null && wanted is not null
             && RestoreAdmission.IsSameObject(current, wanted.Version);
         bool isDenied = wanted is not null && !isAsWanted && !_admission.MayCopy(wanted.Version);
-        if (wanted is not { Version.DeleteMarker: false, Evicted: false } || IsOnlyRenamed(wanted) || isDenied)
+        bool isLost = wanted is { Evicted: false } && wanted.Version.ContentId != current?.ContentId
+            && _admission.IsLost(wanted.Version);
+        if (wanted is not { Version.DeleteMarker: false, Evicted: false } || IsOnlyRenamed(wanted) || isDenied || isLost)
         {
             bool isLeftOut = wanted is { Version.DeleteMarker: false };
-            KeyResult obstacle = isDenied ? KeyResult.Denied : KeyResult.Evicted;
+            KeyResult obstacle = isDenied ? KeyResult.Denied : isLost ? KeyResult.Lost : KeyResult.Evicted;
             if (_isLevel5 && isLeftOut && !(IsUndelete && hadObject))
                 tally.LeftOut(key, IsOnlyRenamed(wanted!) ? KeyResult.Renamed : obstacle);
             bool removes = hadObject ? _job.Request.Mode == RestoreMode.Exact && !plan.IsClone && !isLeftOut : cameBack;

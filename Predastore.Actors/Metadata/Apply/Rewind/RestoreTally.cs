@@ -76,6 +76,8 @@ internal sealed class RestoreTally(RestoreCounts counts, RestoreFindings finding
             Name(key, KeyResult.VersionsRestored);
         if (progress.Incident is { IsUnprotected: true })
             LeftOut(key, KeyResult.Unprotected);
+        if (progress.HasLost)
+            LeftOut(key, KeyResult.VersionsLost);
         if (progress.HasEvicted)
             LeftOut(key, KeyResult.VersionsEvicted);
         if (progress.HasDenied)
