@@ -181,7 +181,8 @@ public sealed class Proposer(IMetadata metadata, SessionHolder sessions, TimePro
             {
                 // A restore must not evict the history that it is about to read.
                 if (Room is not null && command.ChangeRewind is null
-                    && await Room.WaitAsync(isMetadata: true, firstFull ??= time.GetTimestamp(), stopping).ConfigureAwait(false))
+                    && await Room.WaitAsync(isMetadata: true, firstFull ??= time.GetTimestamp(), stopping).ConfigureAwait(false)
+                        is { IsComing: true })
                     continue;
 
                 // No attempt can have been applied. So the write id is decided, and nobody will commit under it.

@@ -11,21 +11,23 @@ public sealed class RoomWait(TimeProvider time)
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(20), Pause = TimeSpan.FromMilliseconds(250);
 
+    private static readonly Task<RoomReply> NoRoom = Task.FromResult(new RoomReply());
+
     private readonly Lock _lock = new();
-    private Task<bool> _answer = Task.FromResult(false);
+    private Task<RoomReply> _answer = NoRoom;
     private RoomRequest? _next;
 
-    /// <summary>Asks the leader to make room, and returns true if room is coming. Without it, no write waits.</summary>
-    public Func<RoomRequest, Task<bool>>? Ask { get; set; }
+    /// <summary>Asks the leader to make room. Without it, no write waits.</summary>
+    public Func<RoomRequest, Task<RoomReply>>? Ask { get; set; }
 
-    /// <summary>Returns true, after a pause, if the write should be tried again.</summary>
+    /// <summary>If room is coming, it returns after a pause, and the write should be tried again.</summary>
     /// <param name="isMetadata">True if a metadata replica has refused it.</param>
     /// <param name="firstRefused">The timestamp of its first refusal.</param>
     /// <param name="cancel">Ends the wait.</param>
-    public Task<bool> WaitAsync(bool isMetadata, long firstRefused, CancellationToken cancel)
+    public Task<RoomReply> WaitAsync(bool isMetadata, long firstRefused, CancellationToken cancel)
     {
         if (Ask is not { } ask || time.GetElapsedTime(firstRefused) >= WaitMax)
-            return Task.FromResult(false);
+            return NoRoom;
         lock (_lock)
         {
             // A question that is under way may have missed this refusal.
@@ -37,15 +39,15 @@ public sealed class RoomWait(TimeProvider time)
         }
     }
 
-    private async Task<bool> AskAfterAsync(Task previous, RoomRequest request, Func<RoomRequest, Task<bool>> ask)
+    private async Task<RoomReply> AskAfterAsync(Task previous, RoomRequest request, Func<RoomRequest, Task<RoomReply>> ask)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.Delay(Gathering, time).ConfigureAwait(false);
         lock (_lock)
             _next = null;
-        if (!await ask(request).ConfigureAwait(false))
-            return false;
-        await Task.Delay(Pause, time).ConfigureAwait(false);
-        return true;
+        RoomReply reply = await ask(request).ConfigureAwait(false);
+        if (reply.IsComing)
+            await Task.Delay(Pause, time).ConfigureAwait(false);
+        return reply;
     }
 }

@@ -395,6 +395,9 @@ public static class Feature
     /// <summary>A rewind restore gives a version ID to a null version that a newer one has succeeded.</summary>
     public const uint RenamedNullVersions = 7;
 
+    /// <summary>A shard says if its size is only announced, and rewind history is evicted only for bytes that have arrived.</summary>
+    public const uint AnnouncedShards = 7;
+
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
     public const uint MinioDrives = 7;
 

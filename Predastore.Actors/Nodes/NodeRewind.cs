@@ -28,13 +28,14 @@ internal sealed class NodeRewind
     {
         (_objects, _peers, _garbage, _stopping) = (objects, peers, new(objects.Maintenance, log), stopping);
         objects.Room.Ask = AskLeaderAsync;
-        service.WaitForRoom = (firstRefused, cancel) => objects.Room.WaitAsync(isMetadata: false, firstRefused, cancel);
+        service.WaitForRoom = async (firstRefused, cancel)
+            => (await objects.Room.WaitAsync(isMetadata: false, firstRefused, cancel).ConfigureAwait(false)).IsComing;
         service.Handle(QuestionKinds.Room, async (input, output, _, cancel) =>
         {
             ReadOnlyMemory<byte> body =
                 await MessageBody.ReadAsync(input, RequestBytesMax, nameof(RoomRequest), cancel).ConfigureAwait(false);
-            bool isComing = await MakeRoomAsync(RoomRequest.Parser.ParseFrom(body.Span)).ConfigureAwait(false);
-            await output.WriteAsync(new RoomReply { IsComing = isComing }.ToByteArray(), cancel).ConfigureAwait(false);
+            RoomReply? reply = await MakeRoomAsync(RoomRequest.Parser.ParseFrom(body.Span)).ConfigureAwait(false);
+            await output.WriteAsync((reply ?? new()).ToByteArray(), cancel).ConfigureAwait(false);
         });
     }
 
@@ -66,37 +67,37 @@ internal sealed class NodeRewind
             await _garbage.RunAsync(partition, round.Cancel).ConfigureAwait(false);
     }
 
-    // Only the leader answers with yes. Nodes of older versions do not know the question.
-    private async Task<bool> AskLeaderAsync(RoomRequest request)
+    // The replies of all but the leader are empty. Nodes of older versions do not know the question.
+    private async Task<RoomReply> AskLeaderAsync(RoomRequest request)
     {
         IEnumerable<uint> others = _peers.FeatureLevel() >= Feature.RewindByNeed ? _peers.Topology.View.DbNodes : [];
-        await foreach (Task<bool> answer in Task.WhenEach(others.Where(node => node != _peers.Self).Select(AskAsync)
+        await foreach (Task<RoomReply?> answer in Task.WhenEach(others.Where(node => node != _peers.Self).Select(AskAsync)
             .Append(MakeRoomAsync(request))).ConfigureAwait(false))
         {
-            if (await answer.ConfigureAwait(false))
-                return true;
+            if (await answer.ConfigureAwait(false) is ({ IsComing: true } or { Possible.Count: > 0 }) and var reply)
+                return reply;
         }
 
-        return false;
+        return new();
 
-        async Task<bool> AskAsync(uint node)
-            => await _peers.AskAsync(node, QuestionKinds.Room, request.ToByteArray(), RoomReply.Parser, CancellationToken.None)
-                .ConfigureAwait(false) is { IsComing: true };
+        Task<RoomReply?> AskAsync(uint node)
+            => _peers.AskAsync(node, QuestionKinds.Room, request.ToByteArray(), RoomReply.Parser, CancellationToken.None);
     }
 
-    private async Task<bool> MakeRoomAsync(RoomRequest request)
+    private async Task<RoomReply?> MakeRoomAsync(RoomRequest request)
     {
         if (_evictor is not { } evictor)
-            return false;
+            return null;
         try
         {
             Task<EvictionResult> round = Task.Run(() => evictor.RunAsync(request, _stopping), _stopping);
-            return (await round.WaitAsync(AnswerMax, _stopping).ConfigureAwait(false)).IsRoomComing;
+            EvictionResult result = await round.WaitAsync(AnswerMax, _stopping).ConfigureAwait(false);
+            return new() { IsComing = result.IsRoomComing, Possible = { result.Possible ?? [] } };
         }
         catch (Exception error) when (error is TimeoutException or StoreException or OperationCanceledException)
         {
             // The round goes on, or the leader changes. The next question finds out.
-            return !_stopping.IsCancellationRequested;
+            return new() { IsComing = !_stopping.IsCancellationRequested };
         }
     }
 }

@@ -162,7 +162,7 @@ internal sealed class ObjectUploader(
         bool isAtOnce = first.IsLast && tries.IsFirstOfSeveral && first.Sealed(0).Length <= first.WriteBytesMax
             && write.Cluster.FeatureLevel >= Feature.WholeShards;
         var opener = new ShardOpener(shards, write, timeouts, usable, limits, cancel);
-        List<ShardTarget> targets = await (isAtOnce ? opener.StoreAsync(first, digests!) : opener.OpenAsync(storedHint))
+        List<ShardTarget> targets = await (isAtOnce ? opener.StoreAsync(first, digests!) : opener.OpenAsync(storedHint, !first.IsLast))
             .ConfigureAwait(false);
         try
         {

@@ -15,7 +15,9 @@ internal sealed class ShardOpener(
     CancellationToken cancel)
 {
     /// <param name="sizeHint">Size of the object; negative if it is unknown.</param>
-    public Task<List<ShardTarget>> OpenAsync(long sizeHint) => ForEachShardAsync(shard => OpenOneAsync(shard, sizeHint, null));
+    /// <param name="isStreamed">False if all its bytes have arrived.</param>
+    public Task<List<ShardTarget>> OpenAsync(long sizeHint, bool isStreamed)
+        => ForEachShardAsync(shard => OpenOneAsync(shard, sizeHint, null, isStreamed));
 
     /// <summary>Opens, sends and commits each shard of an object of one batch, without waiting for the other shards.</summary>
     public Task<List<ShardTarget>> StoreAsync(ShardBatch batch, byte[][] digests) => ForEachShardAsync(async shard =>
@@ -44,14 +46,15 @@ internal sealed class ShardOpener(
         return targets;
     }
 
-    private async Task<ShardTarget?> OpenOneAsync(int shard, long sizeHint, WholeShard? whole)
+    private async Task<ShardTarget?> OpenOneAsync(int shard, long sizeHint, WholeShard? whole, bool isStreamed = false)
     {
         long shardHint = sizeHint < 0 ? -1
             : FragmentLayout.SealedBytes(new StripeLayout(sizeHint, write.Plan.Geometry).ShardBytes);
         uint storageId = write.Plan.Placement[shard];
         while (true)
         {
-            PutShardRequest request = write.Request(shard, storageId, shardHint);
+            PutShardRequest request =
+                isStreamed ? write.StreamedRequest(shard, storageId, shardHint) : write.Request(shard, storageId, shardHint);
             using Phase? phase = RequestTrace.Current?.TimeShard("shard open", storageId, request.Key);
             using ShardTimeouts.Call limit = timeouts.Start(shard, storageId, limits.OpenMax);
             try

@@ -70,6 +70,12 @@ internal sealed class UploadAttempt : IDisposable
     public PutShardRequest Request(int shard, uint storageId, long hint) => new(
         ObjectHash, (uint)shard, WriteId, Entropy.NewGuid(), (ushort)Plan.Geometry.K, (ushort)Plan.Geometry.M, storageId, hint);
 
+    /// <summary>The request for a shard whose bytes have not all arrived.</summary>
+    public PutShardRequest StreamedRequest(int shard, uint storageId, long hint)
+        => hint < 0 || Cluster.FeatureLevel < Feature.AnnouncedShards ? Request(shard, storageId, hint)
+            : _tries.CanGetRoom(storageId, hint, Plan.Geometry.Total) ? Request(shard, storageId, hint: -1)
+            : Request(shard, storageId, hint) with { IsAnnounced = true };
+
     public bool IsDurableOn(List<ShardTarget> targets)
         => UploadPlan.IsDurable(Cluster, Plan.Geometry.K, [.. targets.Select(target => target.Request.StorageId)]);
 

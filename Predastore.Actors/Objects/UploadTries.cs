@@ -1,3 +1,5 @@
+using Predastore.Actors.Client;
+
 namespace Predastore.Actors.Objects;
 
 /// <summary>
@@ -11,6 +13,7 @@ internal sealed class UploadTries(UploadLimits limits)
     private long? _firstFull;
     private bool _isRoomComing;
     private int _count;
+    private IReadOnlyList<PossibleRoom> _possible = [];
 
     /// <summary>True if no attempt follows this one.</summary>
     public bool IsLast { get; private set; }
@@ -30,6 +33,16 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>True if the disks have no room. Then the attempts go on only while room is being made.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>
+    /// True if a disk can take a shard once rewind history is evicted. Such a shard names no size, and asks for room as its bytes
+    /// arrive, so an upload that is aborted evicts nothing for the rest.
+    /// </summary>
+    /// <param name="storageId">The disk.</param>
+    /// <param name="shardBytes">The announced size of each shard.</param>
+    /// <param name="shards">Their number.</param>
+    public bool CanGetRoom(uint storageId, long shardBytes, int shards)
+        => _possible.Any(room => room.Disks.Contains(storageId) && room.Bytes >= shardBytes * Math.Min(shards, room.Disks.Count));
+
     /// <summary>Begins an attempt.</summary>
     public void Begin()
     {
@@ -44,8 +57,12 @@ internal sealed class UploadTries(UploadLimits limits)
     /// <summary>Waits before the next attempt. The first ones follow at once, because they use other disks.</summary>
     public async Task PauseAsync(CancellationToken cancel)
     {
-        _isRoomComing = IsFull && _count >= limits.BufferedAttempts - 1 && limits.Room is { } room
-            && await room.WaitAsync(isMetadata: false, _firstFull ??= limits.Time.GetTimestamp(), cancel).ConfigureAwait(false);
+        RoomReply? reply = IsFull && _count >= limits.BufferedAttempts - 1 && limits.Room is { } room
+            ? await room.WaitAsync(isMetadata: false, _firstFull ??= limits.Time.GetTimestamp(), cancel).ConfigureAwait(false)
+            : null;
+        _isRoomComing = reply is { IsComing: true };
+        if (_possible.Count == 0 && reply is { Possible.Count: > 0 })
+            (_possible, _isRoomComing) = (reply.Possible, true);
         if (!_isRoomComing && _count >= limits.BufferedAttempts)
             await Task.Delay(limits.Pause, limits.Time, cancel).ConfigureAwait(false);
     }

@@ -20,15 +20,18 @@ internal static class EvictionRules
     /// <param name="isMetadataRefused">True if a replica has just refused a command.</param>
     public static double? ForRefusedWrites(Volume volume, Footprint history, bool isMetadataRefused)
     {
-        double possible = volume.BytesOf(history with { MetadataBytes = MetadataExpansion * history.MetadataBytes });
         double?[] lacking =
         [
             volume.SmallestRefusedBytes - volume.ShardRoom,
             volume.LargestRefusedBytes - volume.ShardRoom,
             isMetadataRefused ? -volume.MetadataRoom : null,
         ];
-        return lacking.Where(bytes => bytes > 0 && bytes <= possible + volume.PendingBytes).Max() - volume.PendingBytes;
+        return lacking.Where(bytes => bytes > 0 && bytes <= Freeable(volume, history)).Max() - volume.PendingBytes;
     }
+
+    /// <summary>The most that garbage collection and the eviction of a history can free.</summary>
+    public static double Freeable(Volume volume, Footprint history)
+        => volume.BytesOf(history with { MetadataBytes = MetadataExpansion * history.MetadataBytes }) + volume.PendingBytes;
 
     /// <summary>Keeps room for clients that are writing now, so that they need not wait for garbage collection.</summary>
     /// <param name="volume">The file system.</param>

@@ -97,12 +97,13 @@ internal sealed class Evictor(ExpiryParts parts)
 
         if (EvictableParts(total) is not { } buckets)
             return new() { IsRoomComing = request is not null && total.Rows > 0 };
-        SpaceNeed[] needs = Needs(new RewindRow
+        var evictable = new RewindRow
         {
             Rows = buckets.Sum(row => row.Rows),
             Bytes = buckets.Sum(row => row.Bytes),
             SavedBytes = buckets.Sum(row => row.SavedBytes),
-        });
+        };
+        SpaceNeed[] needs = Needs(evictable);
         _cursors.Keep(buckets);
         var order = new EvictionOrder(parts, _cursors, cluster, buckets);
         try
@@ -116,7 +117,14 @@ internal sealed class Evictor(ExpiryParts parts)
         }
 
         bool isBusy = order.IsCutShort || order.Freed != default || _evictedRows.Pending(parts.UptimeMs, isUrgent: true) > 0;
-        return new(order.IsCutShort, needs.Any(need => need.IsAwaited && (isBusy || need.Bytes <= need.OptionalBytes)));
+        return new(order.IsCutShort, needs.Any(need => need.IsAwaited && (isBusy || need.Bytes <= need.OptionalBytes)))
+        {
+            Possible = [.. volumes.Where(volume => volume.ShardRoom is not null).Select(volume => new PossibleRoom
+            {
+                Disks = { volume.Disks },
+                Bytes = (long)(volume.Room + EvictionRules.Freeable(volume, Footprint.Of(evictable, stored))),
+            })],
+        };
 
         SpaceNeed[] Needs(RewindRow history) => [.. volumes
             .SelectMany(volume => NeedsOf(volume, Footprint.Of(history, stored), expected, IsMetadataRefused(cluster, request)))
@@ -185,4 +193,8 @@ internal sealed class Evictor(ExpiryParts parts)
 /// <param name="HasMore">True if it ran out of time.</param>
 /// <param name="IsRoomComing">True if a refused write should be tried again.</param>
 /// <param name="IsRequested">True if such a write started the round.</param>
-internal readonly record struct EvictionResult(bool HasMore, bool IsRoomComing, bool IsRequested = false);
+internal readonly record struct EvictionResult(bool HasMore, bool IsRoomComing, bool IsRequested = false)
+{
+    /// <summary>Null if the round has not measured it.</summary>
+    public IReadOnlyList<PossibleRoom>? Possible { get; init; }
+}

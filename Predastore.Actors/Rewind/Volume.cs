@@ -46,6 +46,9 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
 
     public int Replicas { get; init; }
 
+    /// <summary>The storage IDs of its data disks.</summary>
+    public IReadOnlyList<uint> Disks { get; init; } = [];
+
     /// <summary>The file systems of all nodes that responded.</summary>
     /// <param name="reports">Of the nodes.</param>
     /// <param name="cluster">The response to <see cref="GetCluster"/>.</param>
@@ -86,6 +89,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
             double? unreported = node.LevelMax >= Feature.RewindByNeed ? null : 0;
             var volume = new Volume(disk.BytesTotal, disk.BytesFree, reserved)
             {
+                Disks = [disk.Id],
                 DataShare = share,
                 ShardRoom = disk.BytesFree - reserved,
                 SmallestRefusedBytes = disk.SmallestRefused > 0 ? disk.SmallestRefused : unreported,
@@ -112,6 +116,7 @@ internal sealed record Volume(long TotalBytes, long FreeBytes, long ReservedByte
                 PendingBytes = part.PendingBytes + other.PendingBytes,
                 DataShare = part.DataShare + other.DataShare,
                 Replicas = part.Replicas + other.Replicas,
+                Disks = [.. other.Disks, .. part.Disks],
                 ShardRoom = new[] { part.ShardRoom, other.ShardRoom }.Min(),
                 MetadataRoom = new[] { part.MetadataRoom, other.MetadataRoom }.Min(),
                 SmallestRefusedBytes = new[] { part.SmallestRefusedBytes, other.SmallestRefusedBytes }.Max(),

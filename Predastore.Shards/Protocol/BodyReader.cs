@@ -14,6 +14,9 @@ internal ref struct BodyReader(FrameBody body)
 
     public byte U8() => Take(1)[0];
 
+    /// <summary>Takes the next byte if there is one, and it is 1.</summary>
+    public bool Flag() => _left is [1, ..] && U8() == 1;
+
     public ushort U16() => BinaryPrimitives.ReadUInt16BigEndian(Take(2));
 
     public uint U32() => BinaryPrimitives.ReadUInt32BigEndian(Take(4));

@@ -16,8 +16,10 @@ public readonly record struct ShardKey(ObjectHash ObjectHash, uint ShardIndex);
 /// <param name="M">Parity shards of the geometry.</param>
 /// <param name="StorageId">The disk that shall take it.</param>
 /// <param name="SizeHint">Expected sealed bytes, or -1. A hint: no space is taken because of it alone.</param>
+/// <param name="IsAnnounced">True if the bytes may never come, so that nobody is to make room for the size hint.</param>
 public readonly record struct PutShardRequest(
-    ObjectHash ObjectHash, uint ShardIndex, ulong WriteId, Guid AttemptId, ushort K, ushort M, uint StorageId, long SizeHint)
+    ObjectHash ObjectHash, uint ShardIndex, ulong WriteId, Guid AttemptId, ushort K, ushort M, uint StorageId, long SizeHint,
+    bool IsAnnounced = false)
 {
     /// <summary>The shard's key.</summary>
     public ShardKey Key => new(ObjectHash, ShardIndex);

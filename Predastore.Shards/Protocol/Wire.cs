@@ -8,6 +8,7 @@ namespace Predastore.Shards.Protocol;
 /// objectHash 32, shardIndex 4.
 /// <code>
 /// PutShard   key 36, writeId 8, attemptId 16, K 2, M 2, storageId 4, sizeHint 8 (all ones: unknown)      = 76
+///            and from feature level 7 the byte 1, if the size is only announced
 /// GetShard   key 36, storageId 4, offset 8, length 8 (all ones: to the end)                              = 56
 /// Found      length of the shard 8, bytes that follow 8, attemptId 16                                    = 32
 /// Commit     length 8, digest 16                                                                         = 24
@@ -21,7 +22,7 @@ internal static partial class Wire
 {
     public static byte[] Encode(in PutShardRequest put)
     {
-        var body = new BodyWriter(76);
+        var body = new BodyWriter(put.IsAnnounced ? 77 : 76);
         Key(ref body, put.Key);
         body.U64(put.WriteId);
         body.Id(put.AttemptId);
@@ -29,6 +30,7 @@ internal static partial class Wire
         body.U16(put.M);
         body.U32(put.StorageId);
         body.I64(put.SizeHint);
+        if (put.IsAnnounced) body.U8(1);
         return body.End();
     }
 
@@ -37,7 +39,8 @@ internal static partial class Wire
         var body = new BodyReader(frame);
         ShardKey key = Key(ref body);
         var put = new PutShardRequest(
-            key.ObjectHash, key.ShardIndex, body.U64(), body.Id(), body.U16(), body.U16(), body.U32(), body.CountOrMinusOne());
+            key.ObjectHash, key.ShardIndex, body.U64(), body.Id(), body.U16(), body.U16(), body.U32(), body.CountOrMinusOne(),
+            body.Flag());
         body.End();
         if (put.K == 0 || key.ShardIndex >= put.K + put.M) throw BodyReader.Bad("the shard index is outside the geometry");
         return put;

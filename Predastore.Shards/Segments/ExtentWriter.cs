@@ -14,9 +14,12 @@ namespace Predastore.Shards.Segments;
 /// <param name="SizeHint">Expected sealed bytes, or -1; room is taken in steps, never because of the hint alone.</param>
 public readonly record struct ExtentRequest(ShardKey Shard, ulong WriteId, Guid AttemptId, ushort K, ushort M, long SizeHint = -1)
 {
+    /// <inheritdoc cref="PutShardRequest.IsAnnounced"/>
+    public bool IsAnnounced { get; init; }
+
     /// <summary>The same, from the wire.</summary>
     public static ExtentRequest From(PutShardRequest put) =>
-        new(put.Key, put.WriteId, put.AttemptId, put.K, put.M, put.SizeHint);
+        new(put.Key, put.WriteId, put.AttemptId, put.K, put.M, put.SizeHint) { IsAnnounced = put.IsAnnounced };
 }
 
 /// <summary>

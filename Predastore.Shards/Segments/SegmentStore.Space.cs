@@ -67,7 +67,7 @@ public sealed partial class SegmentStore
             if (RefreshSpace() == SpaceState.Full)
             {
                 _refused.Refuse(ShardsHere(writer.Request) * _options.FirstStepBytes);
-                throw Refusal(writer.Request with { SizeHint = next });
+                throw Refusal(writer.Request with { SizeHint = next, IsAnnounced = false });
             }
             _refused.Accept(ShardsHere(writer.Request) * next);
             writer.AdmittedBytes = bytes + _options.FirstStepBytes;
@@ -116,7 +116,8 @@ public sealed partial class SegmentStore
 
     private StoreFullException Refusal(in ExtentRequest request)
     {
-        _refused.Refuse(ShardsHere(request) * request.SizeHint);
+        if (!request.IsAnnounced)
+            _refused.Refuse(ShardsHere(request) * request.SizeHint);
         string size = _space == SpaceState.Full ? "" : $"lacks room for a shard of {request.SizeHint} bytes; it ";
         return new StoreFullException($"disk {_options.StorageId} {size}{Budget.Explain(SpaceUse.Shards)}");
     }

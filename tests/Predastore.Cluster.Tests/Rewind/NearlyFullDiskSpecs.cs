@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net.Sockets;
+using System.Text;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Cluster.Tests.Chaos;
@@ -40,6 +42,31 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
             int restored = await ReadAllAsync(s3);
             output.WriteLine($"{restored} of {objects} objects came back");
             Assert.InRange(objects - restored, 25, 68);
+        });
+
+    [SkippableFact]
+    public Task Upload_that_is_aborted_should_evict_nothing_for_bytes_that_never_came()
+        => WithFilledAsync(85, async (server, s3, objects) =>
+        {
+            await WipeAsync(s3, objects);
+            using (var client = new TcpClient())
+            {
+                var url = new Uri(await s3.GetPreSignedURLAsync(new()
+                {
+                    BucketName = Kept, Key = "aborted", Verb = HttpVerb.PUT, Protocol = Protocol.HTTP,
+                    Expires = DateTime.UtcNow.AddHours(1),
+                }));
+                using var limit = new CancellationTokenSource(OneServer.Limit);
+                await client.ConnectAsync(url.Host, url.Port, limit.Token);
+                string head = $"PUT {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\nContent-Length: {150 * Mebibyte}\r\n\r\n";
+                await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), limit.Token);
+
+                // More than all buffers hold, so the write ends only after the disk has taken the shard.
+                await client.GetStream().WriteAsync(Noise.Bytes(24 * Mebibyte), limit.Token);
+            }
+
+            await server.TypeAsync(Undelete);
+            Assert.Equal(objects, await ReadAllAsync(s3));
         });
 
     [SkippableFact]

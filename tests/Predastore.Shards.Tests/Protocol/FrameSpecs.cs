@@ -155,6 +155,8 @@ public sealed class FrameSpecs
         Assert.Throws<FrameException>(() => Wire.DecodePutShard(Wire.Encode(Put with { K = 0 })));
         Assert.Throws<FrameException>(() => Wire.DecodePutShard(Wire.Encode(Put with { ShardIndex = 5 })));
         Assert.Throws<FrameException>(() => Wire.DecodePutShard(Wire.Encode(Put with { SizeHint = -2 })));
+        Assert.Equal([.. Wire.Encode(Put), 1], Wire.Encode(Put with { IsAnnounced = true }));
+        Assert.Equal(Put with { IsAnnounced = true }, Wire.DecodePutShard(Wire.Encode(Put with { IsAnnounced = true })));
         Assert.Throws<FrameException>(() => Wire.DecodeGetShard(Wire.Encode(Get with { Offset = -1 })));
     }
 
