@@ -28,6 +28,9 @@ public sealed record ClusterView(
             && !new SpaceBudget(new((long)space.BytesTotal, (long)space.BytesFree)).Allows(SpaceUse.Garbage))
         .Select(disk => disk.Id)];
 
+    /// <summary>The log index at which a disk was last replaced, or changed its state.</summary>
+    public ulong LastRenewed { get; } = Storages.Values.Select(disk => disk.Renewed).DefaultIfEmpty().Max();
+
     /// <summary>Nodes that have a disk in the ring.</summary>
     public int StorageNodes { get; } = Math.Max(1, Ring.Nodes.Values.Distinct().Count());
 
@@ -160,10 +163,12 @@ public sealed class ClusterViewHolder
     /// Reads the view again if it <see cref="IsBehind"/>. Otherwise, uploads would follow it for some seconds after the status
     /// has shown the new one. Without a response, the view stays. It never throws.
     /// </summary>
-    public async ValueTask CatchUpAsync(TimeProvider time, CancellationToken cancel)
+    public ValueTask CatchUpAsync(TimeProvider time, CancellationToken cancel)
+        => _current is { } view && IsBehind(view) ? RefreshAsync(time, cancel) : default;
+
+    /// <summary>The same for a view that is known to be behind.</summary>
+    public async ValueTask RefreshAsync(TimeProvider time, CancellationToken cancel)
     {
-        if (_current is not { } view || !IsBehind(view))
-            return;
         Task refreshed;
         lock (_lock)
             refreshed = _refreshing = _refreshing.IsCompleted ? Refresh() : _refreshing;

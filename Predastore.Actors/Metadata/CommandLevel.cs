@@ -180,6 +180,7 @@ public static class CommandLevel
     private static uint Of(DataRow? data) => Highest(
         From(Feature.Copies, data is { Copies: true }), From(Feature.Shapes, data is { Shape.IsEmpty: false }),
         From(Feature.Pins, data?.Written > 0), From(Feature.StagedKeys, data?.Staged is not null),
+        From(Feature.SeenRenewals, data is { HasRenewedSeen: true }),
         From(Feature.Compression, data is { Codec: not DataCodec.CodecUntried } or { StoredSize: > 0 }));
 
     private static uint Of(DeleteVersions delete)

@@ -398,6 +398,9 @@ public static class Feature
     /// <summary>A shard says if its size is only announced, and rewind history is evicted only for bytes that have arrived.</summary>
     public const uint AnnouncedShards = 7;
 
+    /// <summary>A new write says which disks it knew, so that a shard on one that was replaced meanwhile is healed.</summary>
+    public const uint SeenRenewals = 7;
+
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
     public const uint MinioDrives = 7;
 

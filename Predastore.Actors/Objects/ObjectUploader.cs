@@ -29,10 +29,10 @@ internal sealed class ObjectUploader(
             .ConfigureAwait(false);
     }
 
-    /// <summary>Writes shards again that the metadata group has refused, because its ring is newer. The old ones stay.</summary>
+    /// <summary>Writes shards again that the metadata group has refused, because it has other disks. The old ones stay.</summary>
     public async Task<StagedShards> RestageAsync(StagedShards refused, CancellationToken cancel)
     {
-        await cluster.CatchUpAsync(limits.Time, cancel).ConfigureAwait(false);
+        await cluster.RefreshAsync(limits.Time, cancel).ConfigureAwait(false);
         using Permits.Lease slot = await _admission.TakeSlotAsync(cancel).ConfigureAwait(false);
         using Permits.Lease memory = await _admission.TakeMemoryAsync((long)refused.Row.StoredBytes, cancel)
             .ConfigureAwait(false);

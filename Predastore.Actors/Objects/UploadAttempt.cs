@@ -147,6 +147,8 @@ internal sealed class UploadAttempt : IDisposable
             Epoch = Plan.Epoch,
             Copies = Plan.IsCopies,
         };
+        if (Cluster.FeatureLevel >= Feature.SeenRenewals)
+            row.RenewedSeen = Cluster.LastRenewed;
         row.Placement.AddRange(_placed);
         row.Digests.AddRange(digests.Select(digest => ByteString.CopyFrom(digest)));
         row.Keys.Add(_keys.Wrap(_bucket, Key));

@@ -32,7 +32,37 @@ internal sealed partial class CommandApplier
         bool isFirstUse = data.WriteId != 0 && data.WriteId == _command.WriteId && _context.HasFeature(Feature.LeanRows);
         if (!isFirstUse && (_rows.DataByHash(data.ObjectHash) is not null || _rows.GarbageByHash(data.ObjectHash) is not null))
             return Refuse(ResultCode.ResultInvalidArgument, "this object hash was committed before");
+        if (Unhealed(data) is { } unhealed && unhealed.Count > data.Missing.Count && unhealed.Count > data.ParityShards)
+            return Refuse(ResultCode.ResultStalePlacement, "disks were replaced while the shards were written");
         return StalePlacement(data.Placement) ?? OutdatedRedundancy(data);
+    }
+
+    // The shards of a new write that need healing; null if there are none. One that went to a disk just before its replacement
+    // is gone, and the scan that fills the new disk may have passed this row's place already. A draining disk keeps its shards.
+    private List<uint>? Unhealed(DataRow data)
+    {
+        List<uint>? shards = null;
+        for (int shard = 0; shard < data.Placement.Count; shard++)
+        {
+            if (data.Missing.Contains((uint)shard) || (data.HasRenewedSeen
+                && _rows.StateOfDisk(data.Placement[shard]) is { State: not StorageState.StorageDraining } disk
+                && disk.Renewed > data.RenewedSeen))
+                (shards ??= []).Add((uint)shard);
+        }
+
+        return shards;
+    }
+
+    // Also counts the row under its shape.
+    private HealRow? HealOfNew(DataRow data, string reason, bool narrow)
+    {
+        List<uint>? shards = Unhealed(data);
+        data.ClearRenewedSeen();
+        HealRow? heal = shards is null && !narrow
+            ? null
+            : new() { DataId = data.DataId, Reason = reason, QueuedMs = TimeMs, Rewrite = narrow, Shards = { shards ?? [] } };
+        Assess(data, heal);
+        return heal;
     }
 
     // The gateway has not learned the current ring, which may promise more than the one that it has used.
@@ -83,16 +113,13 @@ internal sealed partial class CommandApplier
         if (_context.HasFeature(Feature.Pins)) data.Written = _index;
         if (missing.Count + data.Missing.Count > 0)
             Assign(data.Missing, Indexes(missing.Concat(data.Missing), data.Placement.Count));
-        Assess(data, null);
+        HealRow? heal = HealOfNew(data, "write", narrow);
         _rows.PutData(data);
         _rows.CountUse(data.Placement, add: true);
         _rows.Counters().DataRows++;
         _rows.Counters().Bytes += data.Size;
         _rows.Counters().SavedBytes += data.SavedBytes;
-        if (data.Missing.Count == 0 && !narrow) return;
-        var heal = new HealRow { DataId = data.DataId, Reason = "write", QueuedMs = TimeMs, Rewrite = narrow };
-        heal.Shards.AddRange(data.Missing);
-        _rows.SetHeal(data.DataId, heal);
+        if (heal is not null) _rows.SetHeal(data.DataId, heal);
     }
 
     private static List<uint> Indexes(IEnumerable<uint> shards, int count) =>
@@ -204,19 +231,12 @@ internal sealed partial class CommandApplier
         data.Generation = old.Generation + 1;
         if (_context.HasFeature(Feature.Pins)) data.Written = _index;
         Assign(data.Missing, Indexes([.. data.Missing], data.Placement.Count));
-        Assess(data, null);
+        HealRow? heal = HealOfNew(data, "rewrite", narrow: false);
         _rows.PutData(data);
         _rows.PutRaw(KeySchema.Alias(data.ObjectHash.Span), data.DataId.ToByteArray());
         _rows.CountUse(data.Placement, add: true);
         _rows.Counters().SavedBytes += data.SavedBytes - old.SavedBytes;
         if (data.SavedBytes != old.SavedBytes) _context.Rewind.OnSharingChanged(data.DataId);
-        HealRow? heal = null;
-        if (data.Missing.Count > 0)
-        {
-            heal = new HealRow { DataId = data.DataId, Reason = "rewrite", QueuedMs = TimeMs };
-            heal.Shards.AddRange(data.Missing);
-        }
-
         _rows.SetHeal(data.DataId, heal);
         return new CommandResult { Data = data };
     }

@@ -7,6 +7,6 @@ internal sealed class ApplierCaches
 
     public ParsedRows Parsed { get; } = new();
 
-    /// <summary>By storage id: true if the disk was removed.</summary>
-    public Dictionary<uint, bool> RemovedDisks { get; } = [];
+    /// <summary>By storage id: the state of the disk, and the log index at which it was last renewed.</summary>
+    public Dictionary<uint, (StorageState State, ulong Renewed)> Disks { get; } = [];
 }

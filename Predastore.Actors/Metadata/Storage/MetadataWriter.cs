@@ -69,11 +69,13 @@ internal sealed partial class MetadataWriter : MetadataReader
     public BucketRow? PeekBucket(string name)
         => KeySchema.IsDeletedBucket(name) ? null : Peek(KeySchema.Bucket(name), BucketRow.Parser);
 
-    public bool IsRemoved(uint storageId)
+    public bool IsRemoved(uint storageId) => StateOfDisk(storageId).State == StorageState.StorageRemoved;
+
+    public (StorageState State, ulong Renewed) StateOfDisk(uint storageId)
     {
-        if (!Caches.RemovedDisks.TryGetValue(storageId, out bool isRemoved))
-            isRemoved = Caches.RemovedDisks[storageId] = Storage(storageId)?.State == StorageState.StorageRemoved;
-        return isRemoved;
+        if (!Caches.Disks.TryGetValue(storageId, out (StorageState, ulong) state))
+            state = Caches.Disks[storageId] = Storage(storageId) is { } row ? (row.State, row.Renewed) : default;
+        return state;
     }
 
     public override ulong StorageUse(uint id) => _placements.OfDisk(id) ?? base.StorageUse(id);
@@ -156,7 +158,7 @@ internal sealed partial class MetadataWriter : MetadataReader
     public void PutStorage(StorageRow row)
     {
         Put(KeySchema.Storage(row.Id), row);
-        Caches.RemovedDisks.Remove(row.Id);
+        Caches.Disks.Remove(row.Id);
     }
 
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);

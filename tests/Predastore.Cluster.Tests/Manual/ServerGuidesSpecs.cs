@@ -140,7 +140,7 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         await _page.TypeAsync("mkdir $ROOT/disk2");
         await _page.RunAsync("disk renew");
         await _page.WaitForAsync("s3d status", "disks: 4 ok");
-        Assert.Contains(" 0 missing", await _page.RunAsync("disk scrub"));
+        Assert.Contains(" 0 missing", await _page.RunAsync("s3d admin fsck"));
     }
 
     private string Photo() => TlsHosts.Curl(_network.Host(1), "/photos/2026/cat.jpg");
