@@ -9,12 +9,12 @@ internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
     private const int DataMax = 8;
 
     /// <summary>
-    /// The recommended layout. Each shard is on a host of its own, so the parity shards are what the cluster survives: one host of three, two of
-    /// four and more. One or two hosts have fewer places than that, so their disks count.
+    /// The recommended layout. Each shard is on a host of its own, so the parity shards are what the cluster survives: two hosts
+    /// of four and more. Fewer hosts have too few places to survive two failed disks that way, so their disks count.
     /// </summary>
     public static ClusterLayout For(int hosts, int disksPerHost)
     {
-        int places = hosts switch { 1 => disksPerHost, 2 => 2 * Math.Min(disksPerHost, 2), _ => hosts };
+        int places = hosts switch { 1 => disksPerHost, 2 or 3 => hosts * Math.Min(disksPerHost, 2), _ => hosts };
         (int data, int parity) = places switch
         {
             1 => (1, 0),

@@ -65,8 +65,10 @@ internal sealed record ClusterGrowth
         IEnumerable<string> promoted = file.Nodes.Where(old => file.DbOf(old) is null).Take(replicas - fresh.Length)
             .Select(old => EntryText.Of(new DbEntry(old, file.ControlOf(old), ClusterText.DbPath, null, 1)));
 
+        // Three hosts keep 2+1 when they get more disks, so that is no custom scheme either.
         ClusterLayout before = Recommended(file);
-        bool follows = fresh.Length > 0 && (file.Rs.Data, file.Rs.Parity) == (before.Data, before.Parity);
+        bool follows = fresh.Length > 0 && ((file.Rs.Data, file.Rs.Parity) == (before.Data, before.Parity)
+            || (file.Rs.Data, file.Rs.Parity, DiskCounts(file).Count()) == (2, 1, 3));
         (int k, int m) = Shards ?? (follows ? (layout.Data, layout.Parity) : (file.Rs.Data, file.Rs.Parity));
         if ((k, m) != (file.Rs.Data, file.Rs.Parity))
             text = Set(Set(text, "rs", "data", k), "rs", "parity", m);

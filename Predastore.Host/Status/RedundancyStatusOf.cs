@@ -57,7 +57,8 @@ internal static class RedundancyStatusOf
         }
         else if (hosts > 1 && Redundancy.HostsSpared(cluster.Ring, cluster.Geometry) == 0)
         {
-            (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost: 1);
+            int disksPerHost = cluster.Ring.Nodes.CountBy(disk => disk.Value).Min(host => host.Value);
+            (int data, int parity, _) = ClusterLayout.For(hosts, disksPerHost);
             string set = $"s3d admin erasure set --data {data} --parity {parity}";
             string message =
                 $"The cluster has {hosts} hosts, but erasure coding scheme {cluster.Geometry.K}+{cluster.Geometry.M} "
