@@ -28,12 +28,24 @@ public sealed class AccessRequest(PolicyPrincipal principal, string action, stri
     /// <summary>The scope that a policy needs to allow it.</summary>
     internal ActionScope Scope { get; } = ScopedActions.ScopeOf(action);
 
+    /// <summary>How often a policy has asked for a key whose values are unknown.</summary>
+    internal int UnknownReads { get; private set; }
+
+    /// <summary>A sentence about the last such key; null if there was none.</summary>
+    internal string? Doubt { get; private set; }
+
     /// <summary>The same request without a signature.</summary>
     internal AccessRequest Unsigned() => new(PolicyPrincipal.Anonymous, Action, Resource, keys) { IsPrefix = IsPrefix, Set = Set };
 
-    internal KeyValues Find(ConditionKey key) => Set is not null && Set.Varies(key, Principal) ? Set.Open()
-        : Principal.TryFind(key, out KeyValues values) ? values
-        : keys.Find(key);
+    internal KeyValues Find(ConditionKey key)
+    {
+        KeyValues found = Set is not null && Set.Varies(key, Principal) ? Set.Open()
+            : Principal.TryFind(key, out KeyValues values) ? values
+            : keys.Find(key);
+        if (found.UnknownBecause is { } why)
+            (UnknownReads, Doubt) = (UnknownReads + 1, $"The value of {key} is unknown, because {why}");
+        return found;
+    }
 }
 
 /// <summary>ARNs of S3's resources.</summary>

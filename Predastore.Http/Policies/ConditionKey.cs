@@ -28,6 +28,9 @@ public readonly struct KeyValues
 
     public KeyValues(IReadOnlyList<string> many) => _many = many;
 
+    /// <summary>Why the values are unknown; null if they are known. An Allow that tests them fails, and a Deny applies.</summary>
+    public string? UnknownBecause { get; init; }
+
     public int Count => _one is null ? _many?.Count ?? 0 : 1;
 
     /// <summary>The value if there is exactly one; else null.</summary>

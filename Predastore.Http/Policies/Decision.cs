@@ -62,6 +62,9 @@ public readonly record struct Decision(
 
     /// <summary>The answer as a sentence for administrators. Clients are told no more than "Access Denied".</summary>
     public string Explain(AccessRequest request)
+        => IsAllowed || request.Doubt is null ? Describe(request) : $"{Describe(request)} {request.Doubt}";
+
+    private string Describe(AccessRequest request)
     {
         string who = request.Principal.Arn.Length > 0 ? request.Principal.Title : "An anonymous request";
         string what = $"{request.Action} on {request.Resource}{(request.IsPrefix ? "*" : "")}";

@@ -143,15 +143,17 @@ public sealed class Policy
             if (grantsScoped && !ScopedActions.Names(Source, request.Action))
                 return StatementOutcome.NotNamed;
             bool oneIsEnough = request.IsPrefix && Source.Effect == PolicyEffect.Deny;
-            if (!CoversResource(request, oneIsEnough))
+            int known = request.UnknownReads;
+            if (!Settle(CoversResource(request, oneIsEnough), request, ref known))
                 return StatementOutcome.OtherResource;
             reach = ReachOf(request.Principal);
             if (reach == Reach.None)
                 return StatementOutcome.OtherPrincipal;
             foreach (ConditionAt one in Source.Conditions)
             {
-                if (!(request.Set?.Meets(one, Source.Effect, request)
-                    ?? (request.IsPrefix && one.DependsOnObject ? oneIsEnough : one.Condition.Holds(request))))
+                bool holds = request.Set?.Meets(one, Source.Effect, request)
+                    ?? (request.IsPrefix && one.DependsOnObject ? oneIsEnough : one.Condition.Holds(request));
+                if (!Settle(holds, request, ref known))
                 {
                     failed = one.Condition;
                     return StatementOutcome.ConditionFails;
@@ -159,6 +161,14 @@ public sealed class Policy
             }
 
             return grantsScoped && scope < request.Scope ? StatementOutcome.OutOfScope : StatementOutcome.Applies;
+        }
+
+        // A test that has read an unknown value goes against the caller. Taken as absent, it would satisfy a negated Allow.
+        private bool Settle(bool holds, AccessRequest request, ref int unknownReads)
+        {
+            bool isGuess = request.UnknownReads != unknownReads;
+            unknownReads = request.UnknownReads;
+            return isGuess ? Source.Effect == PolicyEffect.Deny : holds;
         }
 
         private bool CoversResource(AccessRequest request, bool oneIsEnough) => Source.Resources switch

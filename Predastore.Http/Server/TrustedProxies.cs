@@ -5,12 +5,13 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Predastore.Http.Protocol;
+using Predastore.Http.Requests.Rights;
 
 namespace Predastore.Http.Server;
 
 /// <summary>
 /// Gives a request of a trusted proxy the address and scheme of its client, before anything reads them. The web server
-/// sets both anew for each request of a connection.
+/// sets both anew for each request of a connection. Any other forwarded request is marked as of an <see cref="UnlistedProxy"/>.
 /// </summary>
 /// <remarks>
 /// ASP.NET's own middleware keeps the proxy's address when a header is garbled, and it changes headers that may be signed.
@@ -29,16 +30,24 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
 
     /// <summary>Serves requests as those of their clients.</summary>
     public RequestDelegate Before(RequestDelegate serve)
-        => ranges.Count == 0 ? serve : http => Apply(http) is { } garbled ? RefuseAsync(http, garbled) : serve(http);
+        => http => Apply(http) is { } garbled ? RefuseAsync(http, garbled) : serve(http);
 
     /// <returns>The name of a header that cannot be read; null if all is well.</returns>
     private string? Apply(HttpContext http)
     {
-        if (http.Connection.RemoteIpAddress is not { } client || !IsTrusted(client))
+        IHeaderDictionary headers = http.Request.Headers;
+        bool isForwarded = headers.ContainsKey(For) || headers.ContainsKey(Proto) || headers.ContainsKey("X-Real-IP")
+            || headers.ContainsKey("Forwarded");
+        if (!isForwarded || http.Connection.RemoteIpAddress is not { } client)
             return null;
+        if (!IsTrusted(client))
+        {
+            MarkUnlisted(http, client);
+            return null;
+        }
 
         // Each proxy appends its peer. What stands left of the first address that is not trusted may be made up.
-        string[] hops = ValuesOf(http.Request.Headers[For]), schemes = ValuesOf(http.Request.Headers[Proto]);
+        string[] hops = ValuesOf(headers[For]), schemes = ValuesOf(headers[Proto]);
         int proxies = 0;
         while (proxies < hops.Length && IsTrusted(client))
         {
@@ -56,7 +65,24 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
         if (hops.Length + schemes.Length > 0)
             http.Features.Set<ITlsHandshakeFeature>(TlsFeatures.Unknown);
         http.Connection.RemoteIpAddress = client;
+        if (proxies < hops.Length)
+            MarkUnlisted(http, client);
+        else if (hops.Length == 0)
+            http.Features.Set(new UnlistedProxy($"the trusted proxy {client} does not send {For}. Make it send that."));
         return null;
+    }
+
+    private static void MarkUnlisted(HttpContext http, IPAddress peer)
+    {
+        IHeaderDictionary headers = http.Request.Headers;
+        http.Features.Set(new UnlistedProxy(
+            $"{(peer.IsIPv4MappedToIPv6 ? peer.MapToIPv4() : peer)} has forwarded the request. If that is your proxy, add it to "
+            + "the setting trusted_proxies.")
+        {
+            ReportsPlainHttp = ValuesOf(headers[Proto]).Contains("http", StringComparer.OrdinalIgnoreCase)
+                || headers["Forwarded"].ToString().Replace("\"", "", StringComparison.Ordinal)
+                    .Split([';', ','], StringSplitOptions.TrimEntries).Contains("proto=http", StringComparer.OrdinalIgnoreCase),
+        });
     }
 
     private bool IsTrusted(IPAddress address)

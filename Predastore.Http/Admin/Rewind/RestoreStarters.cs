@@ -66,8 +66,9 @@ public sealed class RestoreStarters(Gate gate)
     private sealed class RecordedFacts(RestoreStarter starter, Gate gate) : IRequestKeys
     {
         public KeyValues Find(ConditionKey key)
-            => starter.Facts.TryGetValue(key.Name, out string? value)
-                ? new KeyValues(value)
+            => starter.Facts.TryGetValue(key.Name, out string? value) ? new KeyValues(value)
+                : key.Name is "aws:sourceip" or "aws:securetransport"
+                    ? new KeyValues { UnknownBecause = "the restore was started through a proxy that trusted_proxies lacks." }
                 : GeneralFacts.OfCluster(key, gate.Time, gate.Region);
     }
 }

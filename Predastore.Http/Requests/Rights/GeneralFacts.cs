@@ -13,7 +13,9 @@ internal static class GeneralFacts
 
     public static KeyValues Find(ConditionKey key, HttpContext http, TimeProvider time, string region) => key.Name switch
     {
-        "aws:sourceip" => AddressOf(http),
+        "aws:sourceip" => UnlistedProxy.Of(http)?.Unknown ?? new KeyValues(AddressOf(http)),
+        "aws:securetransport" when http.Request.IsHttps && UnlistedProxy.Of(http) is { ReportsPlainHttp: true } proxy
+            => proxy.Unknown,
         "aws:securetransport" => http.Request.IsHttps ? "true" : "false",
         "aws:referer" => Header(http, "Referer"),
         "aws:useragent" => Header(http, "User-Agent"),

@@ -58,6 +58,7 @@ internal sealed class RequestFacts(S3Request request, Subject on, string action)
         "s3:authtype" => AuthType(),
         "s3:signatureversion" => request.Auth.Mode == AuthMode.Anonymous ? null : request.Auth.IsVersion2 ? "AWS" : "AWS4-HMAC-SHA256",
         "s3:signatureage" => SignatureAge(),
+        "s3:tlsversion" when request.Http.Request.IsHttps && UnlistedProxy.Of(request.Http) is { } proxy => proxy.Unknown,
         "s3:tlsversion" => TlsVersion(),
         "s3:x-amz-content-sha256" => request.Header("x-amz-content-sha256")
             ?? (IsPresignedV4 ? request.Query("X-Amz-Content-Sha256") ?? "UNSIGNED-PAYLOAD" : null),

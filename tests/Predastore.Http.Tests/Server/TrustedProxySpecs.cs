@@ -77,13 +77,55 @@ public sealed class TrustedProxySpecs
         Assert.Equal((403, 200), (await GetAsync(proxy, 1, "192.0.2.1", "http"), await GetAsync(proxy, 1, null, null)));
     }
 
-    private static async Task<WireDoor> OpenAsync(string trusted, string condition)
+    [Theory]
+    [InlineData("Allow", """ "IpAddress": {"aws:SourceIp": "127.0.0.0/8"} """)]
+    [InlineData("Allow", """ "NotIpAddress": {"aws:SourceIp": "203.0.113.0/24"} """)]
+    [InlineData("Allow", """ "IpAddressIfExists": {"aws:SourceIp": "127.0.0.0/8"} """)]
+    [InlineData("Deny", """ "IpAddress": {"aws:SourceIp": "203.0.113.0/24"} """)]
+    [InlineData("Deny", """ "NotIpAddress": {"aws:SourceIp": "127.0.0.0/8"} """)]
+    [InlineData("Deny", """ "Bool": {"aws:SecureTransport": "false"} """)]
+    [InlineData("Deny", """ "NumericLessThan": {"s3:TlsVersion": "1.2"} """)]
+    public async Task Condition_should_fail_closed_behind_an_unlisted_proxy(string effect, string condition)
     {
+        await using WireDoor door = await OpenAsync(trusted: null, condition, effect);
+        using HttpClient proxy = door.Client();
+
+        Assert.Equal((403, 200), (await GetAsync(proxy, 1, "203.0.113.9", "http"), await GetAsync(proxy, 1, null, null)));
+        Assert.Contains(door.News, line => line.Contains("127.0.0.1 has forwarded") && line.Contains("trusted_proxies"));
+    }
+
+    [Theory]
+    [InlineData(null, "X-Real-IP", "203.0.113.9", 403)]
+    [InlineData(null, "Forwarded", "for=203.0.113.9", 403)]
+    [InlineData("127.0.0.1/32", "X-Real-IP", "203.0.113.9", 403)]
+    [InlineData("127.0.0.1/32", For, "203.0.113.9, 127.0.0.2", 403)]
+    [InlineData("127.0.0.1/32", Proto, "https", 403)]
+    [InlineData("127.0.0.1/32", For, "127.0.0.2", 200)]
+    public async Task Address_should_count_only_if_all_proxies_are_listed(string? trusted, string name, string value, int status)
+    {
+        await using WireDoor door = await OpenAsync(trusted, """ "IpAddress": {"aws:SourceIp": "127.0.0.0/8"} """);
+        S3Call forwarded = door.Call("GET", "/lan/a") with { Key = null, Unsigned = [(name, value)] };
+
+        Assert.Equal(status, (await forwarded.SendAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Unlisted_proxy_should_not_affect_other_conditions()
+    {
+        await using WireDoor door = await OpenAsync(trusted: null, """ "Bool": {"aws:SecureTransport": "false"} """, "Deny");
+        using HttpClient proxy = door.Client();
+
+        Assert.Equal(200, await GetAsync(proxy, 1, "203.0.113.9", "https"));
+    }
+
+    private static async Task<WireDoor> OpenAsync(string? trusted, string condition, string effect = "Allow")
+    {
+        const string Read = """ "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::lan/*" """;
         WireDoor door = await WireDoor.StartAsync(
-            change: options => options with { TrustedProxies = [IPNetwork.Parse(trusted)] });
+            change: options => options with { TrustedProxies = trusted is null ? [] : [IPNetwork.Parse(trusted)] });
+        string others = effect == "Deny" ? $$""", {"Effect": "Allow", {{Read}} }""" : "";
         byte[] policy = Encoding.UTF8.GetBytes($$"""
-            {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::lan/*",
-             "Condition": { {{condition}} } } }
+            {"Statement": [{"Effect": "{{effect}}", {{Read}}, "Condition": { {{condition}} } } {{others}}]}
             """);
         foreach (S3Call call in (S3Call[])
             [door.Call("PUT", "/lan"), door.Call("PUT", "/lan/a"), door.Call("PUT", "/lan", policy) with { Query = ["policy"] }])
