@@ -404,6 +404,9 @@ public static class Feature
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
     public const uint MinioDrives = 7;
 
+    /// <summary>A session says whether it has kept all claims of its web identity token.</summary>
+    public const uint SessionClaims = 7;
+
     /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
     public const uint ReplicaTroubles = 7;
 }

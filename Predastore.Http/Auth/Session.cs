@@ -64,6 +64,9 @@ internal sealed record Session
     /// <summary>The condition keys of that token.</summary>
     public IReadOnlyDictionary<string, string[]>? Claims { get; init; }
 
+    /// <summary>True if <see cref="Claims"/> lacks none. From <see cref="Feature.SessionClaims"/>.</summary>
+    public bool HasAllClaims { get; init; }
+
     /// <summary>The token that it was read from.</summary>
     [JsonIgnore]
     public string Token { get; init; } = "";

@@ -63,7 +63,8 @@ internal static class SessionMaker
         return session.Token.Length <= TokenCharactersMax ? session : throw new IamError(
             "PackedPolicyTooLarge", 400,
             $"The token would have {session.Token.Length} characters, and the limit is {TokenCharactersMax}. "
-            + "Send fewer tags or policies.");
+            + "Send fewer tags or policies"
+            + (session.Claims is null ? "." : ", or have the provider send fewer values in the claims that policies test."));
     }
 
     private static async Task<Session> GroundAsync(IamCall call, Session session)

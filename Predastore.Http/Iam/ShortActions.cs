@@ -191,7 +191,8 @@ internal static class ShortActions
         return
         [
             new XElement("Arn", Attachments.ArnOf(policy)),
-            new XElement("PolicyDocument", PolicyTexts.Default(policy).Text.ToStringUtf8()), await RemarksAsync(call, policy),
+            new XElement("PolicyDocument", PolicyTexts.Default(policy).Text.ToStringUtf8()),
+            await RemarksAsync(call, holder: null, policy),
         ];
     }
 
@@ -212,10 +213,10 @@ internal static class ShortActions
                 old.Text = text;
         }
 
-        return await RemarksAsync(call, policies);
+        return await RemarksAsync(call, row, [.. policies]);
     }
 
-    private static async Task<XElement> RemarksAsync(IamCall call, params IEnumerable<IdentityRow> policies)
+    private static async Task<XElement> RemarksAsync(IamCall call, IdentityRow? holder, params IdentityRow[] policies)
     {
         List<string?> remarks = [];
         foreach (IdentityRow policy in policies)
@@ -223,6 +224,7 @@ internal static class ShortActions
             PolicyDocument document = PolicyTexts.Read(PolicyTexts.Default(policy).Text.Span, PolicyKind.Identity);
             remarks.AddRange(PolicyRules.FindIdle(document, BucketSettings.Actions)
                 .Select(remark => $"{remark.Text} ({policy.Name}, line {remark.Place.Line}, column {remark.Place.Column})"));
+            remarks.AddRange((await IdleClaims.FindAsync(call, document, holder)).Select(text => $"{text} ({policy.Name})"));
             if (BuiltInPolicies.Find(Arns.BuiltInPolicy + policy.Name) is { Scope: PolicyScope.Cluster, Arn: var arn }
                 && arn != policy.Id)
                 remarks.Add($"{policy.Name} is a policy of this account. For the built-in one, specify {arn}");
@@ -296,6 +298,6 @@ internal static class ShortActions
         ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
         PolicyActions.Renew(policy, text, call.NowMs);
         call.Put(policy);
-        return [new XElement("Arn", Arns.Of(policy)), await RemarksAsync(call, policy)];
+        return [new XElement("Arn", Arns.Of(policy)), await RemarksAsync(call, holder: null, policy)];
     }
 }

@@ -26,9 +26,6 @@ internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
     public static readonly FrozenSet<string> Names =
         ["GetCallerIdentity", "GetSessionToken", "AssumeRole", WithWebIdentity, LdapSignIn.Action];
 
-    // The claims that the policies of a session can still ask for.
-    private static readonly string[] KeptClaims = ["sub", "aud", "oaud", "azp", "amr", "email", "app_id"];
-
     private static readonly string[] Unchecked = ["SerialNumber", "TokenCode", "ProvidedContexts.member.1.ProviderArn"];
 
     // A RoleArn with one of these was meant to name a role.
@@ -142,12 +139,12 @@ internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
         Session session = SessionMaker.New(call, role.Account, IdentityType.IdentityRole, role.Id, name, seconds) with
         {
             Tags = labels.Tags.Count > 0 ? labels.Tags : null, SourceIdentity = labels.SourceIdentity,
-            Provider = web?.Provider, Claims = web is null ? null : ClaimsOf(web),
             Administers = await AdministersAsync(call, role, caller, new Facts(call, role, labels, seconds)),
         };
+        session = await BoundAsync(call, session);
         return
         [
-            await CredentialsAsync(call, await BoundAsync(call, session)),
+            await CredentialsAsync(call, web is null ? session : await WithClaimsAsync(call, session, web)),
             new XElement("AssumedRoleUser", new XElement("AssumedRoleId", $"{role.Id}:{name}"),
                 new XElement("Arn", $"arn:aws:sts::{role.Account}:assumed-role/{role.Name}/{name}")),
             IamXml.Text("SourceIdentity", labels.SourceIdentity),
@@ -209,14 +206,11 @@ internal sealed class StsActions(WebIdentities providers, LdapSignIn ldap)
             new XElement("SessionToken", session.Token), IamXml.Time("Expiration", session.ExpiresMs));
     }
 
-    private static Dictionary<string, string[]> ClaimsOf(WebIdentity web)
+    private static async Task<Session> WithClaimsAsync(IamCall call, Session session, WebIdentity web)
     {
-        string provider = web.Provider[(web.Provider.IndexOf('/', StringComparison.Ordinal) + 1)..];
-        return KeptClaims.Select(claim => $"{provider}:{claim}")
-            .Select(key => (Key: key, Values: web.Keys.Find(ConditionKey.Parse(key))))
-            .Where(claim => claim.Values.Count > 0)
-            .ToDictionary(
-                claim => claim.Key, claim => Enumerable.Range(0, claim.Values.Count).Select(at => claim.Values[at]).ToArray());
+        var rows = new PrincipalBuilder(await call.Gate.Store.FindIdentitiesAsync(SessionGrounds.QueryOf(session), call.Cancel));
+        session = SessionClaims.Keep(session, web, rows.PoliciesOf(session));
+        return session with { HasAllClaims = session.HasAllClaims && call.Gate.Store.FeatureLevel >= Feature.SessionClaims };
     }
 
     private static bool IsRole(string arn)

@@ -57,7 +57,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
             { Kind: IdentityType.IdentityUser } user => User(user),
             { Kind: IdentityType.IdentityRole } role => RoleSession(role, session) with
             {
-                Person = maker?.Arn ?? ClaimOf(session, ":email") ?? ClaimOf(session, ":sub"),
+                Person = maker?.Arn ?? new SessionClaims(session).Person,
             },
             _ => PolicyPrincipal.Root(session.Account),
         };
@@ -85,6 +85,11 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     public IReadOnlyList<Policy> PoliciesOf(IdentityRow identity)
         => [.. OwnPolicies(identity), .. identity.Groups.SelectMany(GroupPolicies)];
 
+    /// <summary>All policies on the side of a role session.</summary>
+    public IEnumerable<Policy> PoliciesOf(Session session)
+        => (Find(session.Kind, session.Principal) is { } role ? RoleSession(role, session).AllPolicies : [])
+            .Concat(session.AllBounds().SelectMany(bound => PoliciesOf(bound, session.Name)));
+
     /// <summary>A policy by its id or ARN. One that is gone or cannot be read denies everything.</summary>
     public Policy Attached(string id)
     {
@@ -102,9 +107,6 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     /// <summary>The policy of a key or session. It grants nothing by itself, so it needs no stored scope.</summary>
     public static Policy CompileBound(ReadOnlySpan<byte> text, string name) => Compile(text, name, PolicyScope.Cluster);
 
-    private static string? ClaimOf(Session session, string suffix)
-        => session.Claims?.FirstOrDefault(claim => claim.Key.EndsWith(suffix, StringComparison.Ordinal)).Value?.FirstOrDefault();
-
     private PolicyPrincipal RoleSession(IdentityRow role, Session session)
     {
         var tags = role.Tags.ToDictionary(tag => tag.Name, tag => tag.Value, StringComparer.OrdinalIgnoreCase);
@@ -120,7 +122,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
                     + "names the identity provider, or the user in the role's own account.",
             SourceIdentity = session.SourceIdentity,
             FederatedProvider = session.Provider,
-            Claims = session.Claims is { } claims ? new KeptClaims(claims) : null,
+            Claims = session.Claims is null ? null : new SessionClaims(session),
         };
     }
 
@@ -148,13 +150,5 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     {
         CompiledBytes += text.Length;
         return Compile(text, name, scope);
-    }
-
-    private sealed class KeptClaims(IReadOnlyDictionary<string, string[]> claims) : IRequestKeys
-    {
-        private readonly Dictionary<string, string[]> _values = new(claims, StringComparer.OrdinalIgnoreCase);
-
-        public KeyValues Find(ConditionKey key)
-            => _values.TryGetValue(key.ToString(), out string[]? values) ? new KeyValues(values) : default;
     }
 }

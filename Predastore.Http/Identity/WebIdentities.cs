@@ -17,7 +17,7 @@ namespace Predastore.Http.Identity;
 /// <param name="Subject">His id there.</param>
 /// <param name="Audience">The program that the token was made for.</param>
 /// <param name="Keys">Condition keys: the provider's name with a claim, such as <c>login.example.org:sub</c>.</param>
-internal sealed record WebIdentity(string Provider, string Subject, string Audience, IRequestKeys Keys);
+internal sealed record WebIdentity(string Provider, string Subject, string Audience, TokenClaims Keys);
 
 /// <summary>Verifies tokens by the keys that their providers publish. Keys are fetched again when none fits a token.</summary>
 internal sealed class WebIdentities(IObjectStore store, TimeProvider time, ILogger log)

@@ -13,6 +13,8 @@ internal sealed class ArnPattern
 
     private ArnPattern(PatternText[]? parts) => _parts = parts;
 
+    public IEnumerable<PatternText> Parts => _parts ?? [];
+
     /// <exception cref="FormatException">It is not an ARN.</exception>
     public static ArnPattern Parse(string text, bool variables)
     {

@@ -19,6 +19,9 @@ internal sealed class Condition(string name, ConditionOperator operation, Condit
     /// <summary>Its values, if it compares texts with their case; else null.</summary>
     public PatternText[]? Patterns => values[0].Pattern is null ? null : [.. values.Select(value => value.Pattern!)];
 
+    /// <summary>The parts of its values that can have variables.</summary>
+    public IEnumerable<PatternText> Texts => values.SelectMany(value => value.Texts);
+
     public bool Holds(AccessRequest request)
     {
         KeyValues found = request.Find(key);

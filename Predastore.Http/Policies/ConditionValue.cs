@@ -14,6 +14,9 @@ internal abstract class ConditionValue
     /// <summary>Null unless it is a text that is compared with its case.</summary>
     public virtual PatternText? Pattern => null;
 
+    /// <summary>Its parts that can have variables.</summary>
+    public virtual IEnumerable<PatternText> Texts => Pattern is { } pattern ? [pattern] : [];
+
     /// <summary>True if a request's value fits. A value that cannot be read as the type fits nothing.</summary>
     public abstract bool Matches(string there, AccessRequest request);
 
@@ -70,6 +73,8 @@ internal abstract class ConditionValue
     {
         public override PatternText? Pattern => ignoreCase ? null : text;
 
+        public override IEnumerable<PatternText> Texts => [text];
+
         public override bool Matches(string there, AccessRequest request) => text.Is(there, ignoreCase, request);
     }
 
@@ -82,6 +87,8 @@ internal abstract class ConditionValue
 
     private sealed class Arn(ArnPattern pattern) : ConditionValue
     {
+        public override IEnumerable<PatternText> Texts => pattern.Parts;
+
         public override bool Matches(string there, AccessRequest request) => pattern.Matches(there, request);
     }
 

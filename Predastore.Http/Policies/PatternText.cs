@@ -36,6 +36,10 @@ internal sealed class PatternText
     /// <summary>True if what it means depends on the request.</summary>
     public bool HasVariables { get; }
 
+    /// <summary>The keys of its variables, and whether each has a default.</summary>
+    public IEnumerable<(ConditionKey Key, bool HasDefault)> Variables
+        => _parts.Where(part => part.Kind == PartKind.Variable).Select(part => (part.Key, part.Text is not null));
+
     /// <summary>True if it has a star or question mark that stands for others.</summary>
     public bool HasWildcards => Array.Exists(_parts, part => part.Kind is PartKind.Run or PartKind.One);
 

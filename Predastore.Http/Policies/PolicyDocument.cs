@@ -79,6 +79,15 @@ public sealed class PolicyStatement
 
     internal int Offset { get; init; }
 
+    /// <summary>The variables in its resources and conditions, with the place of each in the text.</summary>
+    internal IEnumerable<(ConditionKey Key, bool HasDefault, int Offset)> Variables => (Resources?.Items ?? [])
+        .Select(item => (item.Pattern, item.Offset))
+        .Concat(Conditions.SelectMany(one => one.Condition.Texts, (one, text) => (Pattern: text, one.Offset)))
+        .SelectMany(one => one.Pattern.Variables, (one, variable) => (variable.Key, variable.HasDefault, one.Offset));
+
+    /// <summary>Every key that it tests, or uses as a variable.</summary>
+    internal IEnumerable<ConditionKey> Keys => Conditions.Select(one => one.Key).Concat(Variables.Select(one => one.Key));
+
     /// <summary><c>statement 2 (Sid)</c></summary>
     public override string ToString() => Sid is null ? $"statement {Number}" : $"statement {Number} ({Sid})";
 }

@@ -186,7 +186,7 @@ public sealed record PolicyPrincipal
             _ => (false, null),
         };
         values = known || (Claims ?? Directory) is not { } external ? value : external.Find(key);
-        return known || values.Count > 0;
+        return known || values.Count > 0 || values.UnknownBecause is not null;
     }
 
     private string? TypeName => Kind switch

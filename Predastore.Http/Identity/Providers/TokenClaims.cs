@@ -37,6 +37,9 @@ internal sealed class TokenClaims : IRequestKeys
     /// <summary>Every client that the token names.</summary>
     public IEnumerable<string> Clients => _values["azp"].Concat(_values["oaud"]);
 
+    /// <summary>All claims, by their names without the provider.</summary>
+    public IReadOnlyDictionary<string, string[]> All => _values;
+
     /// <inheritdoc/>
     public KeyValues Find(ConditionKey key)
         => key.ToString() is var name && name.StartsWith(_prefix, StringComparison.OrdinalIgnoreCase)
