@@ -9,7 +9,8 @@ namespace Predastore.Http.Requests;
 
 /// <summary>
 /// The store as one request sees it. Before the request is decided on an answer, the caller is what he was when the answer was given: a key that
-/// was revoked before the request began is refused, however long this node has known it.
+/// was revoked before the request began is refused, however long this node has known it. A write is also refused if the key
+/// is revoked before it commits.
 /// </summary>
 internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObjectStore, IMigrationSourceGuard
 {
@@ -51,7 +52,7 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancel)
     {
         SettingAudit.Attach(request, command);
-        CommandResult result = await store.ExecuteAsync(command, cancel);
+        CommandResult result = await CommitAsync(() => store.ExecuteAsync(command, cancel));
         if (result.Code == ResultCode.ResultOk)
             request.Gate.PublicAcls.Note(result.Bucket ?? request.Row, command, request.RequestId);
         return Tell(result);
@@ -63,18 +64,19 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
 
     /// <inheritdoc/>
     public async Task<CommandResult> PutAsync(IStagedObject staged, PutVersion put, CancellationToken cancel)
-        => Tell(await store.PutAsync(staged, put, cancel), request.Row, put);
+        => Tell(await CommitAsync(() => store.PutAsync(staged, put, cancel)), request.Row, put);
 
     /// <inheritdoc/>
-    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel) => store.PutPartAsync(staged, put, cancel);
+    public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
+        => CommitAsync(() => store.PutPartAsync(staged, put, cancel));
 
     /// <inheritdoc/>
     public async Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
-        => Tell(await store.CopyAsync(source, target, put, cancel), target, put);
+        => Tell(await CommitAsync(() => store.CopyAsync(source, target, put, cancel)), target, put);
 
     /// <inheritdoc/>
     public Task<CommandResult> SharePartAsync(SharablePart source, BucketRow target, PutPart put, CancellationToken cancel)
-        => store.SharePartAsync(source, target, put, cancel);
+        => CommitAsync(() => store.SharePartAsync(source, target, put, cancel));
 
     /// <inheritdoc/>
     public async Task AdmitAsync(GetVersion query, QueryResult found)
@@ -82,6 +84,8 @@ internal sealed class HeedfulStore(IObjectStore store, S3Request request) : IObj
         await request.HeedAsync(found);
         Access.RequireAny(request, new Subject(found.Bucket, query.Key, found.Version, query.VersionId));
     }
+
+    private Task<CommandResult> CommitAsync(Func<Task<CommandResult>> write) => request.Granted?.CommitAsync(write) ?? write();
 
     // A version that is sealed with a client's key moves in when a client brings that key.
     private async Task<IObjectReader> OpenOrFetchAsync(GetVersion query, CancellationToken cancel)

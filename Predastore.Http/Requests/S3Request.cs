@@ -70,6 +70,9 @@ public sealed class S3Request
     /// <summary>What the request is charged; null if it is not.</summary>
     internal RequestMemory? Memory { get; set; }
 
+    /// <summary>What must still be allowed at a commit; null if nothing has to be checked then.</summary>
+    internal GrantedRights? Granted { get; private set; }
+
     public string Bucket => Name.Bucket;
 
     public string Key => Name.Key;
@@ -133,6 +136,14 @@ public sealed class S3Request
 
     /// <summary>Forgets what that attempt has learnt.</summary>
     internal void UndoTrial() => (_isTrial, _isCounted, Row, NeededAcl) = (false, false, null, false);
+
+    /// <summary>Notes a permission that a write relies on. The command of a trial names the identities itself.</summary>
+    internal void NoteAllowed(Subject on, string action)
+    {
+        if (!_isTrial && Auth.Key is { ReadAt: < ulong.MaxValue } key && Gate.Store.FeatureLevel >= Feature.AuthorizedCommands
+            && !HttpMethods.IsGet(Http.Request.Method) && !HttpMethods.IsHead(Http.Request.Method))
+            (Granted ??= new GrantedRights(this, key)).Add(on, action);
+    }
 
     /// <summary>The whole answer for a bucket that exists.</summary>
     internal async Task<QueryResult> AskForBucketAsync(string name)

@@ -192,7 +192,18 @@ internal static class Access
     public static bool AsksForLock(S3Request request)
         => string.Equals(request.Header("x-amz-bucket-object-lock-enabled"), "true", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>True if the caller may still do an action that they were allowed earlier in the request.</summary>
+    public static bool Holds(S3Request request, Subject on, string action) => Ask(request, on, action, out _).IsAllowed;
+
     private static Decision Decide(S3Request request, Subject on, string action, out AccessRequest asked)
+    {
+        Decision decision = Ask(request, on, action, out asked);
+        if (decision.IsAllowed)
+            request.NoteAllowed(on, action);
+        return decision;
+    }
+
+    private static Decision Ask(S3Request request, Subject on, string action, out AccessRequest asked)
         => (on.Alias ?? request.Alias) is { } alias
             ? AliasRights.Decide(request, alias, on, action, out asked)
             : BucketDecision.Decide(

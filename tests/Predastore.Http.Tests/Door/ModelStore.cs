@@ -100,9 +100,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
         Assert.InRange(CommandLevel.Of(command, BucketSettings.Levels), FeatureLevels.Min, FeatureLevel);
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
-        return CommandSize.Refusal(command) ?? (CallerScope.Current is { } caller
-            ? await caller.ProposeAsync(command, attempt => Task.FromResult(Apply(attempt)))
-            : Apply(command));
+        return CommandSize.Refusal(command) ?? await ProposeAsync(command);
     }
 
     public async Task<IStagedObject> StageAsync(BucketRow bucket, Stream body, long sizeHint, CancellationToken cancel)
@@ -119,14 +117,14 @@ public sealed class ModelStore : IObjectStore, IDisposable
     {
         var bytes = (Bytes)staged;
         put.Version.Size = (ulong)bytes.Size;
-        return Task.FromResult(Commit(bytes, data => put.Data = data, new Command { PutVersion = put }));
+        return CommitAsync(bytes, data => put.Data = data, new Command { PutVersion = put });
     }
 
     public Task<CommandResult> PutPartAsync(IStagedObject staged, PutPart put, CancellationToken cancel)
     {
         var bytes = (Bytes)staged;
         put.Part.Size = (ulong)bytes.Size;
-        return Task.FromResult(Commit(bytes, data => put.Data = data, new Command { PutPart = put }));
+        return CommitAsync(bytes, data => put.Data = data, new Command { PutPart = put });
     }
 
     public Task<CommandResult> CopyAsync(IObjectReader source, BucketRow target, PutVersion put, CancellationToken cancel)
@@ -158,7 +156,11 @@ public sealed class ModelStore : IObjectStore, IDisposable
 
     private static ByteString Hash(string text) => ByteString.CopyFrom(MD5.HashData(System.Text.Encoding.UTF8.GetBytes(text)));
 
-    private CommandResult Commit(Bytes bytes, Action<DataRow> set, Command command)
+    private Task<CommandResult> ProposeAsync(Command command) => CallerScope.Current is { } caller
+        ? caller.ProposeAsync(command, attempt => Task.FromResult(Apply(attempt)))
+        : Task.FromResult(Apply(command));
+
+    private Task<CommandResult> CommitAsync(Bytes bytes, Action<DataRow> set, Command command)
     {
         lock (_lock)
         {
@@ -178,7 +180,7 @@ public sealed class ModelStore : IObjectStore, IDisposable
                 set(row);
             }
 
-            return Apply(command);
+            return ProposeAsync(command);
         }
     }
 
