@@ -68,7 +68,7 @@ trap tidy EXIT
 alt=56789abcdef0123456789abcdef0123456789abcdef0123456789abcdef01234
 printf nopqrstuvwxyzabcdefghijklmnabcdefghijklm > "$out/alt-secret"
 admin() {
-  s3d admin "$@" --account 222222222222 --config "$CONFIG" --tls-ca "$DIR/ca.pem" > "$out/admin.log" 2>&1 || {
+  s3d admin "$@" --config "$CONFIG" --tls-ca "$DIR/ca.pem" > "$out/admin.log" 2>&1 || {
     cat "$out/admin.log" >&2
     die "s3d admin $1 $2 failed"
   }
@@ -79,10 +79,12 @@ start_fresh() {
     cat "$out/start.log" >&2
     die "the cluster did not start"
   }
-  admin user add --name "$alt" --policy AmazonS3FullAccess
-  admin encryption-key add --name testkey-1
-  admin encryption-key add --name testkey-2
-  admin key add --user "$alt" --id NOPQRSTUVWXYZABCDEFG --secret-file "$out/alt-secret"
+  # The suite expects public ACLs to work, which a new store ignores.
+  admin public-access set --acls honour
+  admin user add --account 222222222222 --name "$alt" --policy AmazonS3FullAccess
+  admin encryption-key add --account 222222222222 --name testkey-1
+  admin encryption-key add --account 222222222222 --name testkey-2
+  admin key add --account 222222222222 --user "$alt" --id NOPQRSTUVWXYZABCDEFG --secret-file "$out/alt-secret"
 }
 start_fresh
 sed -e "s/@HOST@/$HOST/; s/@PORT@/$port/; s/@SECURE@/$secure/" "$ROOT/tests/s3-conformance/s3tests.conf.in" > "$out/s3tests.conf"

@@ -89,7 +89,8 @@ public static class CommandLevel
         Op.ReplaceData => Highest(Of(command.ReplaceData.Data), From(Feature.Compression, command.ReplaceData.Conversion != 0)),
         Op.RaiseLevel => Highest(
             command.RaiseLevel.Level, From(Feature.Rewind, command.RaiseLevel.RewindSeconds > 0),
-            From(Feature.Compression, command.RaiseLevel.Compresses)),
+            From(Feature.Compression, command.RaiseLevel.Compresses),
+            From(Feature.PrivateByDefault, command.RaiseLevel.IgnoresPublicAcls)),
         Op.CreateBucket => Of(command.CreateBucket, settings),
         Op.UpdateBucket => Of(command.UpdateBucket, settings),
         Op.PutVersion => Of(command.PutVersion),

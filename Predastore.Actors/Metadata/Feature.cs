@@ -407,6 +407,9 @@ public static class Feature
     /// <summary>A session says whether it has kept all claims of its web identity token.</summary>
     public const uint SessionClaims = 7;
 
+    /// <summary>A new store ignores public ACLs.</summary>
+    public const uint PrivateByDefault = 7;
+
     /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
     public const uint ReplicaTroubles = 7;
 }

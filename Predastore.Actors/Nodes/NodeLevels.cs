@@ -43,6 +43,7 @@ public sealed class NodeLevels
     {
         // Only a new cluster gets a rewind window: the users of an upgraded one rely on deletions being final.
         // The same holds for compression, because stored sizes reveal something about the content.
+        // And an upgraded one may publish objects with ACLs.
         bool isNew = _isRaising;
         uint rewindSeconds = isNew ? RewindSetting.DefaultSeconds : 0;
         for (uint level = check.Level + 1; level <= check.Goal; level++)
@@ -54,6 +55,7 @@ public sealed class NodeLevels
                     Level = level, Version = FeatureLevels.Version, Origin = level == Feature.Stamps ? StampClock.NewOrigin() : 0,
                     RewindSeconds = level == Feature.Rewind ? rewindSeconds : 0,
                     Compresses = isNew && level == Feature.Compression,
+                    IgnoresPublicAcls = isNew && level == Feature.PrivateByDefault,
                 },
             }.WithLevelAndTime(TimeProvider.System);
             CommandResult result = await _metadata.ProposeAsync(command, RaiseTimeout, cancel).ConfigureAwait(false);

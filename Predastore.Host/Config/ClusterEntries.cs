@@ -49,7 +49,7 @@ public sealed record AuthEntry(
 
 /// <summary><c>[[bucket]]</c>: a bucket that exists from the cluster's first day.</summary>
 /// <param name="AccountId">Its owner; the first <c>[[auth]]</c> account where the file does not say.</param>
-/// <param name="Public">True if everybody may read it without credentials.</param>
+/// <param name="Public">True if everybody may list it without credentials.</param>
 public sealed record BucketEntry(string Name, string Region, string AccountId, bool Public, int Line)
 {
     /// <summary>The policy that it is created with; null for none.</summary>

@@ -30,6 +30,9 @@ public static class AnonymousPolicy
         Statement([Location, .. If(downloads, List), .. If(uploads, Uploads)], S3Arn.Bucket(bucket)),
         Statement([.. If(downloads, Get), .. If(uploads, Write)], S3Arn.Object(bucket, "*")));
 
+    /// <summary>What the ACL <c>public-read</c> of a bucket gives: listings, and no objects.</summary>
+    public static string OfListing(string bucket) => Document(Statement([Location, List, Uploads], S3Arn.Bucket(bucket)));
+
     /// <summary>Today's text for the policy that version 0.3.0 gave a default bucket, which mc cannot edit; else null.</summary>
     public static string? OfOldDefault(string bucket, string stored)
     {

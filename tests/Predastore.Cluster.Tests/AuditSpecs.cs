@@ -74,7 +74,7 @@ public sealed class AuditSpecs(ITestOutputHelper output)
         yield return ("bucket/policy", "PutBucketPolicy",
             () => admin.AdminAsync("bucket-policy", "set", "--bucket", Bucket, "--file", policy));
         yield return ("bucket/policy", "DeleteBucketPolicy", Type(admin, $"bucket-policy remove --bucket {Bucket}"));
-        yield return ("public-access/set", "IgnorePublicAcls all buckets", Type(admin, "public-access set --acls ignore"));
+        yield return ("public-access/set", "HonourPublicAcls all buckets", Type(admin, "public-access set --acls honour"));
         yield return ("public-access/repair", $"IgnorePublicAcls bucket {Bucket}",
             Type(admin, $"public-access repair --apply --bucket {Bucket}"));
         yield return ("move/slashes", "DropLeadingSlashes", Type(admin, $"move slashes --bucket {Bucket} --leading drop"));

@@ -27,6 +27,7 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         if (raise is { Level: Feature.Rewind, RewindSeconds: > 0 })
             new RewindSettings(context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
+        if (raise is { Level: Feature.PrivateByDefault, IgnoresPublicAcls: true }) IgnorePublicAcls();
         sites.OnLevelRaised(raise.Level);
         return Raised(cluster, raise);
     }
@@ -53,6 +54,13 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         return program is not { } node || FeatureLevels.Serve(node.Min, node.Max, cluster.FeatureLevel)
             ? null
             : Refuse(ResultCode.ResultRefused, FeatureLevels.Refusal(node.Version, node.Min, node.Max, cluster));
+    }
+
+    private void IgnorePublicAcls()
+    {
+        var identities = new IdentityTables(_rows.Now);
+        IdentityRow row = StoreSettings.With(identities.Find(IdentityType.IdentitySettings, StoreSettings.Id), ignoresAcls: true);
+        new IdentityCommands(context).Change(new ChangeIdentities { Expected = identities.Changed(""), Puts = { row } });
     }
 
     private CommandResult Raised(ClusterRow cluster, RaiseLevel raise)

@@ -6,6 +6,7 @@ using Predastore.Actors.Objects;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Http.Admin.Exposure;
+using Predastore.Http.Policies;
 using Predastore.Http.Server;
 using Predastore.Http.Settings;
 
@@ -54,14 +55,18 @@ internal sealed partial class BucketFeature(NodeContext context, NodeFeature[] a
         _found = found;
         for (; _left.TryPeek(out BucketEntry? bucket); _left.Dequeue())
         {
+            // A new store will ignore a public ACL, and takes a policy once it has its feature level.
+            if (bucket.Public && context.Node.Levels.IsRaising)
+                return;
+            bool usesAcl = bucket.Public && _store.FeatureLevel < Feature.PrivateByDefault;
             var create = new CreateBucket
             {
                 Name = bucket.Name,
                 Owner = bucket.AccountId,
                 Region = bucket.Region,
-                Acl = bucket.Public ? "public-read" : "",
+                Acl = usesAcl ? "public-read" : "",
             };
-            if (bucket.Policy is { } policy)
+            if ((bucket.Public && !usesAcl ? AnonymousPolicy.OfListing(bucket.Name) : bucket.Policy) is { } policy)
                 create.Documents.Add(BucketRules.PolicyDocument, ByteString.CopyFromUtf8(policy));
             try
             {

@@ -37,6 +37,14 @@ public sealed class PublicAccessAdmin(Gate gate, IMinioOrigins minio)
         if (asked.Bucket is null)
             return await SetStoreAsync(ignores, caller, cancel);
         BucketRow bucket = await AclScanner.BucketAsync(gate, asked.Bucket, cancel);
+        if (!ignores && gate.Identities.IgnoresPublicAcls)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                "The whole store ignores public ACLs, and a bucket cannot override that. "
+                + "Publish with a bucket policy, or repeat the command without --bucket.");
+        }
+
         if (PublicAclSettings.OwnBlock(bucket).IgnoresAcls != ignores
             || !await UnchangedRows.ConfirmAsync(gate.Store, bucket, cancel))
         {

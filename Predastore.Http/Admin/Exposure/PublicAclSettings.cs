@@ -33,11 +33,7 @@ public static class PublicAclSettings
             if (found.Identities[0].Documents.ContainsKey(document) == ignores
                 && (ChangeScope.Current is null || await UnchangedRows.ConfirmAsync(store, "", found.IdentitiesChanged, cancel)))
                 return new CommandResult();
-            var row = new IdentityRow(found.Identities[0]) { Kind = name.Kind, Id = name.Id, Name = name.Id, Folded = name.Id };
-            if (ignores)
-                row.Documents[document] = ByteString.CopyFrom(RightsDocuments.BytesOf(new PublicAccess { IgnoresAcls = true }));
-            else
-                row.Documents.Remove(document);
+            IdentityRow row = StoreSettings.With(found.Identities[0], ignores);
             var change = new ChangeIdentities { Expected = found.IdentitiesChanged, Puts = { row }, Audit = audit };
             CommandResult result = await store.ExecuteAsync(new Command { ChangeIdentities = change }, cancel);
             if (result.Code != ResultCode.ResultConflict || attempt == AttemptsMax)

@@ -29,15 +29,32 @@ public sealed class NodeLevelsSpecs
         Assert.Equal([0u, seconds], metadata.Windows);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Only_a_new_cluster_should_ignore_public_acls(bool isNew)
+    {
+        var metadata = new AtLevelThree();
+        var levels = new NodeLevels(metadata, null!, null!, null!, NullLogger.Instance);
+        if (isNew)
+            levels.RaiseNewCluster();
+        await levels.RaiseLevelAsync(new UpgradeCheck(Feature.PrivateByDefault - 1, Feature.PrivateByDefault, []), default);
+
+        Assert.Equal(isNew, metadata.IgnoresPublicAcls);
+    }
+
     private sealed class AtLevelThree : IMetadata
     {
         public List<uint> Steps { get; } = [];
 
         public List<uint> Windows { get; } = [];
 
+        public bool IgnoresPublicAcls { get; private set; }
+
         public Task<CommandResult> ProposeAsync(Command command, TimeSpan timeout, CancellationToken cancel)
         {
             Steps.Add(command.RaiseLevel.Level);
+            IgnoresPublicAcls |= command.RaiseLevel.IgnoresPublicAcls;
             Windows.Add(command.RaiseLevel.RewindSeconds);
             return Task.FromResult(new CommandResult { Code = Steps[^1] == 3 ? ResultCode.ResultOk : ResultCode.ResultConflict });
         }

@@ -29,6 +29,8 @@ public sealed class ServerPair : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         await Task.WhenAll(Source.StartAsync(Source["data"]), Target.StartAsync(Target["data"]));
+        foreach (OneServer server in (OneServer[])[Source, Target])
+            await server.TypeAsync("admin public-access set --acls honour");
         (SourceS3, TargetS3) = (Source.Client(), Target.Client());
         JsonNode issued = JsonNode.Parse(await Target.TypeAsync("admin remote accept --name main --bucket * --deletes --json"))!;
         await Source.AddRemoteAsync(

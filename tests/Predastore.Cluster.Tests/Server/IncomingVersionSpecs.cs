@@ -57,6 +57,7 @@ public sealed class IncomingVersionSpecs : IDisposable
     public async Task Restore_should_open_nothing_that_was_void_or_is_refused_and_be_audited()
     {
         await StartAsync();
+        await _server.TypeAsync("admin public-access set --acls honour");
         using AmazonS3Client s3 = _server.Client();
         await SourceObjects.EachAsync(["open", "closed", "plain", "blocking"], bucket => s3.PutBucketAsync(bucket));
         await s3.PutBucketAsync(

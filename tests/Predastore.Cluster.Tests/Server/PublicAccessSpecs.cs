@@ -23,6 +23,7 @@ public sealed class PublicAccessSpecs : OneServerSpecs
         Assert.Equal(HttpStatusCode.Forbidden, atMinio.StatusCode);
         _server.Variables["S3D_BUCKETS"] = "moved,native";
         await _server.StartAsync(_server["data"]);
+        await AdminAsync("public-access set --acls honour");
         await _server.AddRemoteAsync("old", minio.Url, minio.KeyId, minio.Secret);
 
         Assert.Contains("ignore public ACLs, as in MinIO (IgnorePublicAcls): moved", await AdminAsync("move start --remote old"));
@@ -38,12 +39,17 @@ public sealed class PublicAccessSpecs : OneServerSpecs
     }
 
     [Fact]
-    public async Task Store_setting_should_come_from_the_variable_and_survive_a_restore()
+    public async Task Store_setting_should_be_on_at_first_come_from_the_variable_and_survive_a_restore()
     {
-        (_server.Variables["S3D_BUCKETS"], _server.Variables["S3D_PUBLIC_ACLS"]) = ("photos", "ignore");
+        _server.Variables["S3D_BUCKETS"] = "photos";
         await _server.StartAsync(_server["data"]);
         using (AmazonS3Client s3 = _server.Client())
             await PublishAsync(s3, "photos");
+        Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/photos/k"));
+        await AdminAsync("public-access set --acls honour");
+        Assert.Equal(0, await _server.Process.TerminateAsync());
+        _server.Variables["S3D_PUBLIC_ACLS"] = "ignore";
+        await _server.StartAsync(_server["data"]);
         Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/photos/k"));
         await AdminAsync("backup --out", _server["backup"]);
         Assert.Equal(0, await _server.Process.TerminateAsync());

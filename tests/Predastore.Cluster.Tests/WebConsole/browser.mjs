@@ -90,6 +90,12 @@ export const s3 = (method, path, options) => page.evaluate(async request => {
   return send(...request).then(({ body }) => body, error => error.code);
 }, [method, path, options]);
 
+/** A new store ignores public ACLs. */
+export const honourPublicAcls = () => page.evaluate(async () => {
+  const { admin } = await import('/_/console/api/client.js');
+  await admin('public-access/set', { acls: 'honour' });
+});
+
 /** Takes a screenshot in each look, and notes what axe finds and what is wider than the screen. */
 export const look = async name => env.CONSOLE_SHOTS && audit(name);
 

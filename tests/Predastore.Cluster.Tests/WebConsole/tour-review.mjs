@@ -1,7 +1,7 @@
 // Access reviews, sign-in by name and in a second tab, the search inside names, and what the settings claim.
 import assert from 'node:assert/strict';
 import {
-  audit, click, context, dialog, enter, escape, follow, page, role, s3, see, signIn, visit,
+  audit, click, context, dialog, enter, escape, follow, honourPublicAcls, page, role, s3, see, signIn, visit,
 } from './browser.mjs';
 
 const row = name => page.getByRole('row', { name });
@@ -65,6 +65,7 @@ export default {
     await plant('ledger', [
       ...Array.from({ length: 1001 }, (_, number) => `2025/scan-${number}`), '2025/May-Invoice.pdf', '2026/q1/old-invoice.pdf',
     ]);
+    await honourPublicAcls();
     await s3('DELETE', '/ledger', { query: { policy: '' } });
     await visit('buckets');
     await see(/^private$/, row('ledger'));

@@ -1,6 +1,6 @@
 // The steps of the tour that every run of the tests has time for. They need only one node.
 import assert from 'node:assert/strict';
-import { click, dialog, escape, follow, look, page, role, run, s3, see, visit } from './browser.mjs';
+import { click, dialog, escape, follow, honourPublicAcls, look, page, role, run, s3, see, visit } from './browser.mjs';
 import access from './tour-access.mjs';
 import objects from './tour-objects.mjs';
 import review from './tour-review.mjs';
@@ -25,6 +25,7 @@ await run({
   ...Object.fromEntries(chosen.map(name => [name, steps[name]])),
 
   async 'see which buckets are public, and why'() {
+    await honourPublicAcls();
     await s3('PUT', '/posters');
     await s3('PUT', '/posters/spring.txt', { headers: { 'x-amz-acl': 'public-read' }, body: 'for all' });
     await s3('PUT', '/salaries');

@@ -160,6 +160,7 @@ internal sealed class Run
                 => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
                     ? $"{status}"
                     : null);
+            await gateway.AdminAsync("public-access set --acls honour");
             await gateway.CommandAsync(
                 "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
         }));

@@ -123,7 +123,8 @@ public sealed class PublicAclSpecs : ExposureDoor
         Assert.Equal(403, await AnonymousAsync("/theirs", Iam.Other));
         foreach (string way in Ways)
             Assert.Equal((way, 403), (way, await AnonymousAsync(await PublishAsync("mine", way))));
-        Assert.Equal("the store-wide setting", (await SetAsync("honour", "mine")).IgnoredBy);
+        Assert.Contains(
+            "cannot override", (await Assert.ThrowsAsync<AdminException>(() => SetAsync("honour", "mine"))).Message);
         Assert.Single(await AuditAsync(), "IgnorePublicAcls all buckets");
 
         await SetAsync("honour");
