@@ -25,6 +25,7 @@ public static class CommandLevel
         From(Feature.Ldap, row is { Directory: not null } or { Ldap: not null }),
         From(Feature.LdapGroupIds,
             row is { Kind: IdentityType.IdentityGroup, Directory: { EntryId: not "" } or { Revoked: not "" } }),
+        From(Feature.Creators, row is { Creators.Count: > 0 } or { DisabledWith: not "" }),
         From(Feature.ImportRecords, row is { Kind: IdentityType.IdentityImportRecord }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
@@ -42,6 +43,7 @@ public static class CommandLevel
             From(Feature.Links, command.WrapAnew.Items.Any(item => item.LinkKey.Length > 0)),
             From(Feature.Alerts, command.WrapAnew.Items.Any(item => item.AlertTarget.Length > 0)),
             Highest([.. command.WrapAnew.Items.Select(item => Of(item.Kind))])),
+        Op.PutLinkKey when command.PutLinkKey.Creators.Count > 0 => Feature.Creators,
         Op.PutLinkKey when command.PutLinkKey.Restores => Feature.Losses,
         Op.PutLinkKey or Op.RemoveLinkKey => Feature.Links,
         Op.ChangeLink => Of(command.ChangeLink),
@@ -65,6 +67,7 @@ public static class CommandLevel
         Op.PutRemote => Highest(
             Feature.Moves, From(Feature.RemoteOptions, command.PutRemote.HasOptions),
             From(Feature.MinioOriginals, command.PutRemote.MinioSettings.Count > 0),
+            From(Feature.Creators, command.PutRemote.Creators.Count > 0),
             From(Feature.RemoteUses, command.PutRemote is not { NotForSite: false, NotForMigration: false })),
         Op.RemoveRemote => Feature.Moves,
         Op.ChangeMove => Of(command.ChangeMove),

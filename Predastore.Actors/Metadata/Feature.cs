@@ -410,6 +410,9 @@ public static class Feature
     /// <summary>A new store ignores public ACLs.</summary>
     public const uint PrivateByDefault = 7;
 
+    /// <summary>Access keys, remotes and replication keys record who has created them.</summary>
+    public const uint Creators = 7;
+
     /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
     public const uint ReplicaTroubles = 7;
 }

@@ -16,6 +16,7 @@ internal sealed class AdminGuard(IamCall call)
 {
     private readonly AdminIdentities _stored = new(call);
     private List<IdentityRow>? _holders, _administrators;
+    private string[]? _creators;
 
     /// <summary>Why the admin actions in a policy that the call writes or attaches have no effect; null if they have.</summary>
     public static async Task<string?> FindBarAsync(IamCall call, IdentityRow policy)
@@ -62,6 +63,8 @@ internal sealed class AdminGuard(IamCall call)
                 await PolicyScopes.AssignAsync(call, row, old);
             if (row is { Kind: IdentityType.IdentityKey } && row.Owner != call.Account)
                 await MarkKeyAsync(row, old, isTrusted);
+            if (row is { Kind: IdentityType.IdentityKey } && row.Secret != old?.Secret)
+                await RecordCreatorsAsync(row);
         }
     }
 
@@ -86,6 +89,15 @@ internal sealed class AdminGuard(IamCall call)
             key.Delegated = true;
         else if (old is { Delegated: true })
             key.Delegated = !(isTrusted && isNew) || call.Caller.CopiesPolicies;
+    }
+
+    private async Task RecordCreatorsAsync(IdentityRow key)
+    {
+        _creators ??= await call.LevelOfSitesAsync() < Feature.Creators
+            ? []
+            : await Creators.OfAsync(call.Gate, call.Caller.Key, call.Cancel);
+        key.Creators.Clear();
+        key.Creators.AddRange(_creators);
     }
 
     private async Task<bool> DeniesAdminActionAsync(IdentityRow group)

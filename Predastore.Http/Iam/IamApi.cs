@@ -35,6 +35,7 @@ internal sealed class IamApi(Gate gate)
         await RequireLevelAsync(cancel);
         SemaphoreSlim turn = gate.Turns.Of(caller.Account);
         bool hasTurn = false;
+        var revocation = new Revocation();
         try
         {
             for (int attempt = 1; attempt <= AttemptsMax; attempt++)
@@ -69,8 +70,8 @@ internal sealed class IamApi(Gate gate)
                         break;
                 }
 
-                if (!call.IsTorn && await TryCommitAsync(call))
-                    return content;
+                if (!call.IsTorn && await TryCommitAsync(call, revocation))
+                    return [.. content, .. await revocation.EndAsync(call)];
                 await Task.Delay(RandomNumberGenerator.GetInt32(PauseMsMax), cancel);
             }
         }
@@ -119,7 +120,7 @@ internal sealed class IamApi(Gate gate)
     private static async Task<bool> TryConfirmAsync(IamCall call) => !call.Caller.ExpectsChange || call.ReadAt is not { } revision
         || await UnchangedRows.ConfirmAsync(call.Gate.Store, call.Account, revision, call.Cancel);
 
-    private static async Task<bool> TryCommitAsync(IamCall call)
+    private static async Task<bool> TryCommitAsync(IamCall call, Revocation? revocation = null)
     {
         if (call.Change is not { } change)
         {
@@ -145,6 +146,9 @@ internal sealed class IamApi(Gate gate)
                 $"{call.Action} would write {size} bytes of identities and policies, and the limit is {ChangeBytesMax}. "
                 + "Delete policies or versions first, or change fewer identities at once.");
         }
+
+        if (revocation is not null)
+            await revocation.BeginAsync(call);
 
         // The guard has completed the rows, and the audit row describes them as they are now.
         CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { ChangeIdentities = call.Change }, call.Cancel);

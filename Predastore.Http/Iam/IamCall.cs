@@ -101,6 +101,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     /// <summary>The IDs of the keys in this call that the store has not generated.</summary>
     public HashSet<string> ChosenKeyIds { get; } = [];
 
+    /// <summary>The keys and users that the call disables or removes.</summary>
+    public List<IdentityRow> Revoked { get; } = [];
+
     /// <summary>True if the action of the route allows all effects that no policy denies, as that of an import does.</summary>
     public bool RouteAllowsEffects { get; set; } = caller.CopiesPolicies;
 
@@ -270,6 +273,11 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     /// <summary>The same call about the rows of another account, with a change of its own. "" is the list of accounts.</summary>
     public IamCall In(string account) => new(gate, caller with { Account = account }, action, parameters, cancel);
 
+    /// <summary>What follows from this call by itself. It needs no permission, and continues if the client hangs up.</summary>
+    public IamCall AsStore() => new(
+        gate, IamCaller.OfStore(Account, caller.Name) with { From = caller.From, RequestId = caller.RequestId }, action,
+        new Dictionary<string, string>(), CancellationToken.None);
+
     /// <summary>Marks a new row that only stores what is built in, so that it needs no permission.</summary>
     public void MarkImplicit(IdentityRow row) => _implicit.Add(row.Id);
 
@@ -331,7 +339,12 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     }
 
     /// <summary>Deletes a row.</summary>
-    public void Delete(IdentityRow row) => _change.Deletes.Add(new IdentityName { Kind = row.Kind, Id = row.Id });
+    public void Delete(IdentityRow row)
+    {
+        _change.Deletes.Add(new IdentityName { Kind = row.Kind, Id = row.Id });
+        if (row.Kind is IdentityType.IdentityKey or IdentityType.IdentityUser)
+            Revoked.Add(row);
+    }
 
     /// <summary>A row for something new.</summary>
     public IdentityRow New(IdentityType kind, string name, string path = "/") => new()

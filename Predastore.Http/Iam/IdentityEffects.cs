@@ -48,7 +48,8 @@ internal static class IdentityEffects
         else
         {
             // Marking a key as delegated only takes away, and follows from a change of its user.
-            if (Differ(old, key, one => (one.Inactive, one.SessionsFromMs, one.Delegated) = (false, 0, false)))
+            if (Differ(old, key,
+                one => (one.Inactive, one.SessionsFromMs, one.Delegated, one.DisabledWith) = (false, 0, false, "")))
                 yield return isUser ? "CreateUser" : "UpdateServiceAccount";
             if ((old.Inactive, old.SessionsFromMs) != (key.Inactive, key.SessionsFromMs))
                 yield return isUser ? "EnableUser" : "UpdateServiceAccount";

@@ -75,7 +75,9 @@ internal static class KeyActions
     /// <summary>Disables a key and revokes its sessions, or enables it.</summary>
     public static void SetStatus(IamCall call, IdentityRow key, bool isInactive)
     {
-        key.Inactive = isInactive;
+        (key.Inactive, key.DisabledWith) = (isInactive, "");
+        if (isInactive)
+            call.Revoked.Add(key);
         if (key.Inactive && call.Gate.Store.FeatureLevel >= Feature.SessionFacts)
             SessionGrounds.End(key, call.NowMs);
         call.Put(key);

@@ -32,11 +32,18 @@ internal static class ShortActions
             if (status is not ("Active" or "Inactive"))
                 throw IamError.Invalid("Status must be Active or Inactive.");
             await UserStatus.SetUserAsync(call, user, isDisabled: status == "Inactive");
+            await EnableCreatedAsync(call, user);
             return [];
         },
         ["AddKey"] = AddKeyAsync,
         ["RemoveKey"] = Named.Delete(KeyAsync),
-        ["SetKeyStatus"] = Named.Change(KeyAsync, KeyActions.SetStatus),
+        ["SetKeyStatus"] = async call =>
+        {
+            IdentityRow key = await KeyAsync(call);
+            KeyActions.SetStatus(call, key);
+            await EnableCreatedAsync(call, key);
+            return [];
+        },
         ["AddGroup"] = async call =>
         {
             string name = call.NeededName("GroupName", 128);
@@ -84,6 +91,14 @@ internal static class ShortActions
             return [];
         },
     };
+
+    private static async Task EnableCreatedAsync(IamCall call, IdentityRow creator)
+    {
+        if (call.Has(creator.Inactive ? "WithCreated" : Revocation.Parameter))
+            throw IamError.Invalid($"{Revocation.Parameter} is for the status Inactive, and WithCreated for Active.");
+        if (call.OneOf("WithCreated", "true", "false") == "true")
+            await Revocation.UndoAsync(call, creator);
+    }
 
     private static async Task<object?[]> AddUserAsync(IamCall call)
     {

@@ -13,6 +13,9 @@ internal static class UserStatus
     /// <exception cref="IamError">A node or the standby site would ignore the status.</exception>
     public static async Task SetAsync(IamCall call, IdentityRow userOrGroup, bool isDisabled)
     {
+        // Also if the user is disabled already, so that a repetition completes the revocation.
+        if (isDisabled && userOrGroup.Kind == IdentityType.IdentityUser)
+            call.Revoked.Add(userOrGroup);
         if (userOrGroup.Inactive == isDisabled)
             return;
         if (isDisabled)

@@ -5,6 +5,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Remotes;
 using Predastore.Http.Admin.Replication;
+using Predastore.Http.Iam;
 using Predastore.Http.Requests;
 using static Predastore.Http.Admin.AdminValues;
 
@@ -27,7 +28,7 @@ internal sealed class AcceptedKeys(Gate gate)
         return [.. all.Keys.OrderBy(key => key.Name, StringComparer.Ordinal).Select(key => ViewOf(key, all))];
     }
 
-    public async Task<Accepted> AcceptAsync(Acceptance request, CancellationToken cancel)
+    public async Task<Accepted> AcceptAsync(Acceptance request, AdminCaller caller, CancellationToken cancel)
     {
         IReadOnlyList<string> buckets = request.Buckets ?? [];
         RemoteRows.RequireName(request.Name);
@@ -57,6 +58,7 @@ internal sealed class AcceptedKeys(Gate gate)
             Name = request.Name,
             Site = request.Site,
             CreatedMs = gate.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Creators = { await Creators.OfAsync(gate, caller.Key, cancel) },
         };
         row.Secret = secret is null
             ? ByteString.CopyFrom(gate.Masters.WrapAnew(row.Secret.Span))

@@ -17,6 +17,7 @@ namespace Predastore.Http.Remotes;
 public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Task> testReplicationKey)
 {
     private const string SkipTestHint = "--skip-test stores the remote untested.";
+    private const int CreatorsMax = 200;
 
     private readonly RemoteMetadataRows _metadata = new(gate);
     private readonly AcceptedKeys _keys = new(gate);
@@ -117,6 +118,13 @@ public sealed class RemoteAdmin(Gate gate, Func<RemoteRow, CancellationToken, Ta
         {
             bool isWhole = change == Change.Address && (request.Proxy is not null || existing?.Proxy is null);
             RestrictUses(row, isWhole ? null : existing, caller);
+
+            // Whoever has chosen the address stays responsible for it when somebody else replaces the key.
+            string[] creators =
+                [.. (isWhole ? null : existing)?.Creators ?? [], .. await Creators.OfAsync(gate, caller.Key, cancel)];
+            row.Creators.Clear();
+            row.Creators.AddRange(creators.Distinct());
+            Require(row.Creators.Count <= CreatorsMax, "Too many keys have changed this remote. Set it again with its address.");
         }
 
         // The master key may be changing, so no secret is written back as it was read.

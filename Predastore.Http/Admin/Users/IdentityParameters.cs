@@ -24,16 +24,17 @@ internal static class IdentityParameters
         EndSessions: UserName RoleName Root
         CreateUser: UserName Path PermissionsBoundary {Tags}
         UpdateUser: UserName NewUserName NewPath
-        DeleteUser RemoveUser DeleteLoginProfile DeleteUserPermissionsBoundary CreateAccessKey: UserName
-        SetUserStatus: UserName Status
+        DeleteLoginProfile DeleteUserPermissionsBoundary CreateAccessKey: UserName
+        DeleteUser RemoveUser: UserName Created
+        SetUserStatus: UserName Status Created WithCreated
         AddUser: UserName Groups.member.N {Rights}
         SetUser: UserName AccessKeyId SecretAccessKey {Rights}
         AddKey: UserName AccessKeyId SecretAccessKey Description {May}
         ImportAccessKey: UserName AccessKeyId SecretAccessKey Description Status Expires PolicyDocument
-        UpdateAccessKey: UserName AccessKeyId Status
-        DeleteAccessKey: UserName AccessKeyId
-        SetKeyStatus: AccessKeyId Status
-        RemoveKey: AccessKeyId
+        UpdateAccessKey: UserName AccessKeyId Status Created
+        DeleteAccessKey: UserName AccessKeyId Created
+        SetKeyStatus: AccessKeyId Status Created WithCreated
+        RemoveKey: AccessKeyId Created
         CreateGroup: GroupName Path
         UpdateGroup: GroupName NewGroupName NewPath
         DeleteGroup RemoveGroup: GroupName

@@ -49,10 +49,10 @@ internal static class IdentityActionReference
         |---|---|---|
         | `AddUser` | `UserName`, [`Groups`], *permissions* | Create a user with a generated access key. |
         | `SetUser` | `UserName`, `AccessKeyId`, `SecretAccessKey`, *permissions* | Create or update a user with this key. |
-        | `RemoveUser` | `UserName` | Delete a user and their access keys. |
+        | `RemoveUser` | `UserName`, [`Created`] | Delete a user and their access keys. |
         | `AddGroup` | `GroupName`, *permissions* | Create a group. |
         | `RemoveGroup` | `GroupName` | Delete a group. Its members are kept. |
-        | `SetUserStatus` | `UserName`, `Status` | Set a user to `Active` or `Inactive`. |
+        | `SetUserStatus` | `UserName`, `Status`, [`Created`], [`WithCreated`] | Set a user to `Active` or `Inactive`. |
         | `GetPolicyDocument` | `PolicyName`, [`UserName` or `GroupName`] | Return a managed or inline `PolicyDocument`. |
         | `SetPolicy` | `PolicyName`, `PolicyDocument` | Create a managed policy, or replace its document. Returns `Arn`. |
         | `GrantRights` | `UserName` or `GroupName`, *permissions* | Add permissions to a user or group. |
@@ -72,14 +72,17 @@ internal static class IdentityActionReference
         |---|---|---|
         | `AddKey` | [`UserName`], [`AccessKeyId`, `SecretAccessKey`], [`Description`], [the `May` lists] | Add a key. |
         | `ImportAccessKey` | `AccessKeyId`, `SecretAccessKey`, and the options below | Store a key from another system. |
-        | `SetKeyStatus` | `AccessKeyId`, `Status` | Set a key to `Active` or `Inactive`. |
-        | `RemoveKey` | `AccessKeyId` | Delete a key. |
+        | `SetKeyStatus` | `AccessKeyId`, `Status`, [`Created`], [`WithCreated`] | Set a key to `Active` or `Inactive`. |
+        | `RemoveKey` | `AccessKeyId`, [`Created`] | Delete a key. |
         | `FindAccessKey` | `AccessKeyId` | Return the `AccountId`, `UserName` and `Description` of a key in any account. |
         | `ListKeysToReview` | none | Return `Keys`: keys in any account that had unintended permissions in version 0.2.0. |
 
         Without `UserName`, a key belongs to the account root. `AddKey` generates the key unless you supply one, and returns
         `UserName`, `AccessKeyId` and `SecretAccessKey`. Its `May` lists restrict the key; they do not add to
         the permissions of its user.
+
+        `Created` is `revoke` or `keep`, and decides about [what a key or user has created](access.md#what-a-revocation-covers).
+        With `Active`, `WithCreated` set to `true` also enables the keys that were disabled along with it.
 
         The options of `ImportAccessKey` are `UserName`, `Description`, `Status` (`Inactive` stores the key disabled),
         `Expires` (a time such as `2027-01-31T00:00:00Z`) and `PolicyDocument` (a policy that restricts the key).

@@ -41,13 +41,14 @@ internal static class IdentityCommands
                     (new Option<FileInfo>("--secret-file") { Description = "A file with the secret key.", HelpName = "FILE", Required = true }, "SecretAccessKey"),
                     .. Rights(), (Policies(), "Policies")], Done("The user has this key and these permissions.")).Create(context),
             Make("disable", "Disable a user: their keys stop working immediately, and their sessions end.", "SetUserStatus",
-                [(Needed("--name", "The user."), "UserName")], Done("The user is disabled."),
+                [(Needed("--name", "The user."), "UserName"), Created(removes: false)], Done("The user is disabled."),
                 ("Status", "Inactive")).Create(context),
             Make("enable", "Enable a disabled user. Keys that were disabled separately stay disabled.", "SetUserStatus",
-                [(Needed("--name", "The user."), "UserName")], Done("The user is enabled."),
+                [(Needed("--name", "The user."), "UserName"), WithCreated()], Done("The user is enabled."),
                 ("Status", "Active")).Create(context),
             Make("remove", "Remove a user and their access keys. The keys stop working immediately.", "RemoveUser",
-                [(Needed("--name", "The user."), "UserName")], Done("The user and their keys are removed.")).Create(context),
+                [(Needed("--name", "The user."), "UserName"), Created(removes: true)],
+                Done("The user and their keys are removed.")).Create(context),
         };
         yield return new Command("key", "Manage access keys.")
         {
@@ -58,9 +59,13 @@ internal static class IdentityCommands
                     (Text("--description", "What the key is for.", "TEXT"), "Description"),
                     (Optional("--id", "Use this existing access key ID instead of generating one. Requires --secret-file.", "ID"), "AccessKeyId"),
                     (new Option<FileInfo>("--secret-file") { Description = "A file with the secret key.", HelpName = "FILE" }, "SecretAccessKey")], ShowKey).Create(context),
-            Make("disable", "Disable a key immediately. It can be enabled again.", "SetKeyStatus", [(Id(), "AccessKeyId")], Done("The key is disabled."), ("Status", "Inactive")).Create(context),
-            Make("enable", "Enable a disabled key.", "SetKeyStatus", [(Id(), "AccessKeyId")], Done("The key is enabled."), ("Status", "Active")).Create(context),
-            Make("remove", "Remove a key. It stops working immediately.", "RemoveKey", [(Id(), "AccessKeyId")], Done("The key is removed.")).Create(context),
+            Make("disable", "Disable a key immediately. It can be enabled again.", "SetKeyStatus",
+                [(Id(), "AccessKeyId"), Created(removes: false)], Done("The key is disabled."),
+                ("Status", "Inactive")).Create(context),
+            Make("enable", "Enable a disabled key.", "SetKeyStatus", [(Id(), "AccessKeyId"), WithCreated()],
+                Done("The key is enabled."), ("Status", "Active")).Create(context),
+            Make("remove", "Remove a key. It stops working immediately.", "RemoveKey",
+                [(Id(), "AccessKeyId"), Created(removes: true)], Done("The key is removed.")).Create(context),
             Make("review", "List the keys of all accounts that could exceed their permissions in version 0.2.0, with their last use and advice.",
                 "ListKeysToReview", [],
                 ShowReview).Create(context),
@@ -126,6 +131,16 @@ internal static class IdentityCommands
     }
 
     private static Option<string> Id() => Needed("--id", "The access key ID.", "ID");
+
+    private static (Option Flag, string Parameter) Created(bool removes) => (Optional(
+        "--created",
+        "What to do with the access keys, remotes and replication keys that were created with this access. "
+        + (removes ? "Required if there are any, other than keys of the same user." : "Default: revoke."),
+        "revoke|keep").AcceptOnlyFromAmong("revoke", "keep"), "Created");
+
+    private static (Option Flag, string Parameter) WithCreated()
+        => (new Option<bool>("--with-created") { Description = "Also enable the keys that were disabled along with it." },
+            "WithCreated");
 
     private static Option<string[]> Policies()
         => Several("--policy", "A policy by name, such as AmazonS3ReadOnlyAccess, or MinIO's readwrite.");

@@ -57,16 +57,16 @@ export function whyNotDeletable({ kind, name, no }) {
 }
 
 /** IAM deletes only what nothing refers to. `release` removes the keys and memberships. */
-export async function deleteHolder(holder, release) {
+export async function deleteHolder(holder, release, choice = {}) {
   const { kind, who } = holder;
   // One atomic change, which needs only one permission.
   if (may(`identity Remove${kind}`)) {
-    await admin('identity/change', { account: session.account, action: `Remove${kind}`, parameters: who });
+    await admin('identity/change', { account: session.account, action: `Remove${kind}`, parameters: { ...who, ...choice } });
     return;
   }
   await release();
   const [attached, inline] = await policiesOf(holder);
   for (const { PolicyArn } of attached) await iam(`Detach${kind}Policy`, { ...who, PolicyArn });
   for (const PolicyName of inline) await iam(`Delete${kind}Policy`, { ...who, PolicyName });
-  await iam(`Delete${kind}`, who);
+  await iam(`Delete${kind}`, { ...who, ...choice });
 }

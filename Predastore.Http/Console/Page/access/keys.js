@@ -3,7 +3,7 @@ import { session } from '../api/client.js';
 import { iam, iamList } from '../api/iam.js';
 import { refusals } from '../api/rights.js';
 import { of } from '../api/xml.js';
-import { button, copyField, iconButton } from '../ui/controls.js';
+import { button, copyField, field, iconButton } from '../ui/controls.js';
 import { confirmDialog, dialog } from '../ui/dialogs.js';
 import { el } from '../ui/dom.js';
 import { time } from '../ui/format.js';
@@ -12,6 +12,11 @@ import { notice } from '../ui/messages.js';
 
 export const keysOf = UserName => iamList('ListAccessKeys', 'AccessKeyMetadata', { UserName });
 export const ownKeysView = async page => [heading('My keys', { about: session.arn }), await keysCard(session.user, session.arn, page.reload)];
+
+/** The choice about what a key or user has created. Without one, the server refuses a deletion that affects others. */
+export const createdField = deletes => field('Keys and remotes created with this access', 'Created', {
+  choices: [...(deletes ? [['', 'Ask me if others are affected']] : []), ['revoke', 'Disable them too'], ['keep', 'Keep them']],
+});
 
 export async function keysCard(UserName, arn, done) {
   const no = await refusals(['iam:ListAccessKeys', 'iam:CreateAccessKey', 'iam:UpdateAccessKey', 'iam:DeleteAccessKey'], arn);
@@ -23,9 +28,11 @@ export async function keysCard(UserName, arn, done) {
 
   function actionsOf({ AccessKeyId, Status }) {
     const ends = AccessKeyId === session.keys.id ? 'You are signed in with this key, so you lock yourself out.' : 'Programs and links that use it stop working.';
-    const set = next => iam('UpdateAccessKey', { UserName, AccessKeyId, Status: next });
-    const switchOff = () => confirmDialog(`Deactivate ${AccessKeyId}?`, ends, { action: 'Deactivate', work: () => set('Inactive'), done });
-    const remove = () => confirmDialog(`Delete ${AccessKeyId}?`, ends, { work: () => iam('DeleteAccessKey', { UserName, AccessKeyId }), done });
+    const set = (next, choice) => iam('UpdateAccessKey', { UserName, AccessKeyId, Status: next, ...choice });
+    const switchOff = () => confirmDialog(`Deactivate ${AccessKeyId}?`, ends,
+      { action: 'Deactivate', fields: createdField(false), work: choice => set('Inactive', choice), done });
+    const remove = () => confirmDialog(`Delete ${AccessKeyId}?`, ends,
+      { fields: createdField(true), work: choice => iam('DeleteAccessKey', { UserName, AccessKeyId, ...choice }), done });
     const options = { kind: 'quiet', refused: no('iam:UpdateAccessKey') };
     return [
       Status === 'Active' ? button('Deactivate', switchOff, options) : button('Activate', () => set('Active').then(done), options),

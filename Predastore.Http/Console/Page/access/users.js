@@ -7,7 +7,7 @@ import { confirmDialog } from '../ui/dialogs.js';
 import { el, go, href } from '../ui/dom.js';
 import { heading } from '../ui/layout.js';
 import { deleteHolder, holdersView, isOfDirectory, readHolder, whyNotDeletable } from './holders.js';
-import { keysCard, keysOf } from './keys.js';
+import { createdField, keysCard, keysOf } from './keys.js';
 import { endMemberships, membersCard } from './members.js';
 import { newUserDialog } from './newuser.js';
 import { permissionsCard } from './permissions.js';
@@ -20,10 +20,11 @@ export async function userView(page, name) {
   const effect = 'All access keys of this user are deleted too. Programs that use them stop working.'
     + (isOfDirectory(name) ? ' They can still sign in while one of their directory groups has a policy.' : '');
   const remove = () => confirmDialog(`Delete ${name}?`, effect, {
-    work: () => deleteHolder(user, async () => {
-      for (const { AccessKeyId } of await keysOf(name)) await iam('DeleteAccessKey', { ...user.who, AccessKeyId });
+    fields: createdField(true),
+    work: choice => deleteHolder(user, async () => {
+      for (const { AccessKeyId } of await keysOf(name)) await iam('DeleteAccessKey', { ...user.who, AccessKeyId, ...choice });
       await endMemberships(user);
-    }),
+    }, choice),
     done: () => go('users'),
   });
   const refused = user.arn === session.arn ? 'You cannot delete the user that you are signed in as.' : whyNotDeletable(user);

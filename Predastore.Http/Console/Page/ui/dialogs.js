@@ -31,7 +31,7 @@ export function formDialog(title, fields, { action = 'Save', isDanger, kind, wor
 
 /** Asks before something that cannot be undone. */
 export function confirmDialog(question, consequence, options) {
-  const made = formDialog(question, el('p', {}, consequence), { action: 'Delete', isDanger: true, ...options });
+  const made = formDialog(question, [el('p', {}, consequence), options.fields], { action: 'Delete', isDanger: true, ...options });
   made.ariaDescription = consequence;
 }
 

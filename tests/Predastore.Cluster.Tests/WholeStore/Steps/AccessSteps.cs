@@ -15,6 +15,7 @@ internal static class AccessSteps
         new("users", 4, GrantAsync, "identity/change") { Percent = 60, RunsBeforeUpgrade = true },
         new("sessions", 2, SessionAsync) { RunsBeforeUpgrade = true },
         new("revocation", 3, RevokeAsync) { RunsBeforeUpgrade = true },
+        new("leaked keys", 2, LeakAsync) { Fits = deployment => !deployment.Upgrades || deployment.Peer == PeerRole.None },
         new("KMS keys", 2, KmsKeyAsync) { Percent = 60, RunsBeforeUpgrade = true },
     ];
 
@@ -152,6 +153,26 @@ internal static class AccessSteps
                     ("Status", user.IsEnabled ? "Active" : "Inactive"));
                 break;
         }
+    }
+
+    // Whoever has stolen a key makes another one with it. The revocation must end both.
+    private static async Task<bool> LeakAsync(Run run)
+    {
+        if (run.Random.Any(run.Model.Users.Where(one => run.Model.Holder(one.Key) is not null)) is not { } user)
+            return false;
+        Request create = new Request("POST", "") { Caller = user.Key, Service = "iam" }
+            .Sending("Action=CreateAccessKey&Version=2010-05-08").With("content-type", "application/x-www-form-urlencoded");
+        Response made = Finding.Expect(create, await run.Gateway.SettleAsync(create, run.Random), 200);
+        var thief = new Caller(made.Field("AccessKeyId"), made.Field("SecretAccessKey")!);
+
+        user.Changes++;
+        user.IsEnabled = false;
+        user.EndSessions();
+        await ChangeAsync(run, run.Gateway, "SetKeyStatus", ("AccessKeyId", user.Key.KeyId!), ("Status", "Inactive"));
+
+        var listing = new Request("GET", "") { Caller = thief };
+        Finding.Expect(listing, await run.Gateway.SettleAsync(listing, run.Random), 403);
+        return true;
     }
 
     private static async Task<bool> KmsKeyAsync(Run run)
