@@ -78,7 +78,9 @@ internal static class Attachments
         {
             string policy = call.NeededName("PolicyName", NameMax);
             ByteString text = PolicyActions.Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
-            if (row.Inline.FirstOrDefault(inline => inline.Name == policy) is { } old)
+            NamedPolicy? old = row.Inline.FirstOrDefault(inline => inline.Name == policy);
+            PolicyActions.RequireUnchanged(call, old?.Text);
+            if (old is not null)
                 old.Text = text;
             else
                 row.Inline.Add(new NamedPolicy { Name = policy, Text = text });

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using System.Xml.Linq;
 using Google.Protobuf;
@@ -43,9 +44,11 @@ internal static class PolicyActions
         ["CreatePolicyVersion"] = async call =>
         {
             IdentityRow policy = await OwnAsync(call);
+            RequireUnchanged(call, PolicyTexts.Default(policy).Text);
+            ByteString text = Checked(call.Needed("PolicyDocument"), PolicyKind.Identity);
             if (policy.Versions.Count >= VersionsMax)
                 throw IamError.Limit("A managed policy can have up to 5 versions. Before you create a new version, you must delete an existing version.");
-            var version = new PolicyVersion { Number = ++policy.LastVersion, CreatedMs = call.NowMs, Text = Checked(call.Needed("PolicyDocument"), PolicyKind.Identity) };
+            var version = new PolicyVersion { Number = ++policy.LastVersion, CreatedMs = call.NowMs, Text = text };
             policy.Versions.Add(version);
             if (SizeOf(policy) is > VersionsBytesMax and int size)
             {
@@ -107,6 +110,19 @@ internal static class PolicyActions
         catch (PolicyException error)
         {
             throw IamError.Malformed(error);
+        }
+    }
+
+    /// <summary>An editor sends the hash of the text that it has opened, so that saving cannot undo a later revocation.</summary>
+    /// <param name="current">The text in force; null if the policy is gone.</param>
+    /// <exception cref="IamError">PolicyChanged.</exception>
+    public static void RequireUnchanged(IamCall call, ByteString? current)
+    {
+        if (call.Has("IfSha256")
+            && (current is null || call["IfSha256"] != Convert.ToHexStringLower(SHA256.HashData(current.Span))))
+        {
+            throw new IamError("PolicyChanged", 409, $"Somebody has {(current is null ? "deleted" : "changed")} this policy "
+                + "since you opened it, so nothing was saved. Copy your text, and open the policy again.");
         }
     }
 

@@ -45,11 +45,11 @@ internal static class IdentityParameters
         CreatePolicy: PolicyName PolicyDocument Path Description {Tags}
         SetPolicy: PolicyName PolicyDocument
         DeletePolicy: PolicyArn
-        CreatePolicyVersion: PolicyArn PolicyDocument SetAsDefault
+        CreatePolicyVersion: PolicyArn PolicyDocument SetAsDefault IfSha256
         DeletePolicyVersion SetDefaultPolicyVersion: PolicyArn VersionId
         EnableAdminPolicy DisableAdminPolicy: PolicyName DryRun IfRevision
         AttachUserPolicy DetachUserPolicy AttachGroupPolicy DetachGroupPolicy AttachRolePolicy DetachRolePolicy: * PolicyArn
-        PutUserPolicy PutGroupPolicy PutRolePolicy: * PolicyName PolicyDocument
+        PutUserPolicy PutGroupPolicy PutRolePolicy: * PolicyName PolicyDocument IfSha256
         DeleteUserPolicy DeleteGroupPolicy DeleteRolePolicy: * PolicyName
         PutUserPermissionsBoundary PutRolePermissionsBoundary: * PermissionsBoundary
         TagUser TagRole TagPolicy TagOpenIDConnectProvider: * {Tags}

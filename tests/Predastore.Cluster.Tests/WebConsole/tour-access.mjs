@@ -5,6 +5,12 @@ import { answer, choose, click, enter, escape, file, follow, gone, look, page, r
 const policy = Action => JSON.stringify({ Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action, Resource: '*' }] }, null, 2);
 let key;
 
+/** What another administrator does meanwhile. */
+const replacePolicy = (PolicyName, PolicyDocument) => page.evaluate(async parameters => {
+  const { admin } = await import('/_/console/api/client.js');
+  await admin('identity/change', { action: 'SetPolicy', parameters });
+}, { PolicyName, PolicyDocument });
+
 export default {
   async 'add a user with a key, a group and policies'() {
     await visit('policies');
@@ -12,6 +18,14 @@ export default {
     await enter({ Name: 'see-keys', 'Policy text': '{\n  "Version" 1\n}' });
     await see(/Line 2, column/);
     await answer('Save', { 'Policy text': policy('iam:GetUser') });
+    await role('button', 'see-keys').waitFor();
+    await replacePolicy('see-keys', policy('iam:ListUsers'));
+    await click('see-keys');
+    assert.match(await role('textbox', 'Policy text').inputValue(), /iam:ListUsers/);
+    await replacePolicy('see-keys', policy('iam:ListGroups'));
+    await click('Save');
+    await see('Somebody has changed this policy since you opened it');
+    await escape();
     await click('see-keys');
     await answer('Save', { 'Policy text': policy('iam:ListAccessKeys') });
     await look('policies');

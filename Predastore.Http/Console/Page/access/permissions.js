@@ -2,6 +2,7 @@
 import { iam, iamList } from '../api/iam.js';
 import { iamArn, refusals } from '../api/rights.js';
 import { listBuckets } from '../api/s3.js';
+import { sha256 } from '../api/signing.js';
 import { of } from '../api/xml.js';
 import { button, field, iconButton } from '../ui/controls.js';
 import { confirmDialog, formDialog } from '../ui/dialogs.js';
@@ -46,7 +47,8 @@ export async function permissionsCard(holder, done) {
 
   async function edit(PolicyName) {
     const stored = decodeURIComponent(of(await call('Get', { PolicyName }), 'PolicyDocument'));
-    formDialog(PolicyName, policyEditor(stored), { kind: 'wide', work: ({ text }) => put(PolicyName, text), done });
+    const work = async ({ text }) => call('Put', { PolicyName, PolicyDocument: text, IfSha256: await sha256(stored) });
+    formDialog(PolicyName, policyEditor(stored), { kind: 'wide', work, done });
   }
 
   const remove = PolicyName => confirmDialog(`Delete ${PolicyName}?`, 'The policy document is permanently deleted.', { work: () => call('Delete', { PolicyName }), done });

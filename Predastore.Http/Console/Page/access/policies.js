@@ -1,6 +1,7 @@
 // The policies that users and groups can share.
 import { iam, iamList } from '../api/iam.js';
 import { iamArn, refusals } from '../api/rights.js';
+import { sha256 } from '../api/signing.js';
 import { of } from '../api/xml.js';
 import { addButton, button, iconButton } from '../ui/controls.js';
 import { confirmDialog, dialog, formDialog } from '../ui/dialogs.js';
@@ -10,7 +11,6 @@ import { nameField } from './holders.js';
 import { EXAMPLE, policyEditor } from './policytext.js';
 
 const isBuiltIn = policy => policy.Arn.includes('::aws:');
-const OLDER_VERSIONS_MAX = 4;
 
 export async function policiesView({ reload: done }) {
   const [policies, no] = await Promise.all([
@@ -21,11 +21,14 @@ export async function policiesView({ reload: done }) {
   const add = () => formDialog('New policy', [nameField(), policyEditor(EXAMPLE)],
     { kind: 'wide', work: ({ name, text }) => iam('CreatePolicy', { PolicyName: name, PolicyDocument: text }), done });
 
-  async function open(policy) {
+  async function open(listed) {
+    // The list may be hours old.
+    const policy = (await iamList('ListPolicies', 'Policies')).find(one => one.Arn === listed.Arn) ?? listed;
     const stored = decodeURIComponent(of(await iam('GetPolicyVersion', { PolicyArn: policy.Arn, VersionId: policy.DefaultVersionId }), 'Document'));
     const refused = isBuiltIn(policy) ? 'Built-in policies cannot be changed.' : no('iam:CreatePolicyVersion');
     if (refused) dialog(policy.PolicyName, [locked(refused), policyEditor(stored, { isFixed: true })], { kind: 'wide' });
-    else formDialog(policy.PolicyName, policyEditor(stored), { kind: 'wide', work: ({ text }) => saveVersion(policy.Arn, text), done });
+    else formDialog(policy.PolicyName, policyEditor(stored),
+      { kind: 'wide', work: ({ text }) => saveVersion(policy.Arn, text, stored), done });
   }
 
   const removal = ({ PolicyName, Arn, AttachmentCount }) => iconButton('trash', `Delete ${PolicyName}`,
@@ -48,11 +51,15 @@ export async function policiesView({ reload: done }) {
 const olderVersions = async PolicyArn => (await iamList('ListPolicyVersions', 'Versions', { PolicyArn }))
   .filter(version => version.IsDefaultVersion !== 'true').map(version => version.VersionId).sort((a, b) => a.slice(1) - b.slice(1));
 
-// A policy has five versions at most, so the oldest makes way.
-async function saveVersion(PolicyArn, PolicyDocument) {
-  const older = await olderVersions(PolicyArn);
-  if (older.length >= OLDER_VERSIONS_MAX) await iam('DeletePolicyVersion', { PolicyArn, VersionId: older[0] });
-  await iam('CreatePolicyVersion', { PolicyArn, PolicyDocument, SetAsDefault: 'true' });
+// The oldest version makes way only if nothing but their number is wrong. The admin API has no code for that.
+async function saveVersion(PolicyArn, PolicyDocument, opened) {
+  const IfSha256 = await sha256(opened);
+  const save = () => iam('CreatePolicyVersion', { PolicyArn, PolicyDocument, SetAsDefault: 'true', IfSha256 });
+  await save().catch(async error => {
+    if (!error.message.includes('can have up to 5 versions')) throw error;
+    await iam('DeletePolicyVersion', { PolicyArn, VersionId: (await olderVersions(PolicyArn))[0] });
+    await save();
+  });
 }
 
 async function deletePolicy(PolicyArn) {
