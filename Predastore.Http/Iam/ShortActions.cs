@@ -276,13 +276,20 @@ internal static class ShortActions
         }
     }
 
-    // A place is a bucket, or BUCKET/PREFIX: then only keys that begin so may be listed and used.
+    // A place is a bucket, BUCKET/FOLDER/ or BUCKET/PREFIX*: then only keys that begin so may be listed and used.
     private static IEnumerable<JsonObject> Place(string place, string[] actions)
     {
         string[] names = place.Split('/', 2);
         if (!Protocol.ResourceName.IsValidBucket(names[0]))
             throw IamError.Invalid($"{place} is neither a bucket name nor BUCKET/PREFIX.");
-        string prefix = names.ElementAtOrDefault(1) ?? "";
+        string prefix = PatternText.Escape(names.ElementAtOrDefault(1) switch
+        {
+            null or "" => "",
+            [.., '/'] and var folder => folder,
+            [.. var start, '*'] => start,
+            _ => throw IamError.Invalid($"{place} is ambiguous. Write {ShellText.Word(place + "/")} for that folder, or "
+                + $"{ShellText.Word(place + "*")} for all keys that begin so, also in other folders."),
+        });
         ILookup<bool, string> ofBucket = actions.ToLookup(action => S3Actions.Find(action)!.Resource == S3ResourceType.Bucket);
         yield return Allow(ListOf(ofBucket[false]), S3Arn.Object(names[0], prefix + "*"));
         if (prefix.Length == 0)

@@ -93,6 +93,10 @@ internal sealed class PatternText
         return new PatternText([.. parts], wildcards);
     }
 
+    /// <summary>The pattern that fits only this text, in a policy with variables.</summary>
+    public static string Escape(string text)
+        => string.Concat(text.Select(one => one is '*' or '?' or '$' ? $"${{{one}}}" : $"{one}"));
+
     /// <summary>Index of the brace that ends the variable which begins at that index.</summary>
     /// <exception cref="FormatException">It has no end.</exception>
     public static int EndOfVariable(string text, int start)

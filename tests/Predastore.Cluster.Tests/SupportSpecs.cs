@@ -85,7 +85,7 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
     {
         AmazonS3Client s3 = cluster.Client(2);
         await AddVersionedAsync(s3, Bucket);
-        string user = await AdminAsync($"user add --name {Canary}-user --may-read {Bucket}/{Canary}-prefix");
+        string user = await AdminAsync($"user add --name {Canary}-user --may-read {Bucket}/{Canary}-prefix/");
         await AdminAsync($"events set --name {Canary}-hook --kind webhook --address {peer}/{Canary}-webhook-path?t={Canary} "
             + $"--secret-file {Secret("token")} --signing-key-file {Secret("signing-key")} --skip-test");
         await AdminAsync($"events set --name {Canary}-basic --kind webhook --address {peer}/basic --user {Canary}-login "

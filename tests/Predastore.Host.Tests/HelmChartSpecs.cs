@@ -12,7 +12,7 @@ namespace Predastore.Host.Tests;
 [Trait("Tier", "Full")]
 public sealed class HelmChartSpecs
 {
-    private const string Users = "users[0].name=ann,users[0].accessKey=ann,users[0].secretKey=ann-secret,users[0].mayWrite={a/b}";
+    private const string Users = "users[0].name=ann,users[0].accessKey=ann,users[0].secretKey=ann-secret,users[0].mayWrite={a/}";
 
     [SkippableTheory]
     [InlineData(3, 2)]

@@ -86,7 +86,7 @@ public sealed class BucketCommandSpecs : OneServerSpecs
         await _server.TypeAsync("bucket create locked locked --object-lock");
         Assert.Contains("exists without Object Lock", await _server.TypeAsync("bucket create docs --object-lock", 6));
         Assert.Contains("\"name\": \"locked\"", await _server.TypeAsync("bucket ls --json"));
-        string added = await _server.TypeAsync("admin user add ann --may-write docs/a dcos");
+        string added = await _server.TypeAsync("admin user add ann --may-write docs/a/ dcos");
         Assert.Contains("bucket dcos does not exist", added);
         Assert.DoesNotContain("bucket docs", added);
         foreach (string key in (string[])["a+ é/b", "top"])

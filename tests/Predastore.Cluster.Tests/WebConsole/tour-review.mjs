@@ -32,7 +32,7 @@ export default {
     });
     await visit('users');
     await click('New user');
-    await enter({ Name: 'bea', Group: ['staff'], Bucket: 'ledger/2026/', Access: ['MayWrite'] });
+    await enter({ Name: 'bea', Group: ['staff'], Bucket: 'ledger/2026', Access: ['MayWrite'] });
     await audit('new-user');
     await click('Add user');
     secret = await role('textbox', 'Secret key').inputValue();

@@ -27,6 +27,8 @@ internal static class IdentityActionReference
         - `MayWrite`: buckets, or `BUCKET/PREFIX`, that the identity may list, read, write and delete in.
         - `MayRestore`: buckets in which the identity may restore what it may read and write.
 
+        A prefix must end with `/` for a folder, or with `*` for all keys that begin so. Nothing else in it is special.
+
         The last three are stored as the inline policy `bucket-rights`. Actions that attach or store a managed
         policy return `Remarks`, a list of warnings about parts of the policy that have no effect.
 

@@ -11,6 +11,8 @@ namespace Predastore.Host.Commands.Admin.Identities;
 /// <summary>A verb that is one call of the IAM API.</summary>
 internal static class IdentityVerb
 {
+    private const string OrPrefix = "or only keys that start with PREFIX, which must end with / or *.";
+
     /// <summary>The account that a verb is about.</summary>
     public static Option<string?> Account() => new("--account")
     {
@@ -73,8 +75,9 @@ internal static class IdentityVerb
     /// <summary>The flags that give rights, for users, groups and keys.</summary>
     public static (Option Flag, string Parameter)[] Rights() =>
     [
-        (Several("--may-read", "Allow listing and reading this bucket, or only its keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayRead"),
-        (Several("--may-write", "Allow listing, reading, writing and deleting objects in this bucket, or only keys that start with PREFIX.", "BUCKET[/PREFIX]"), "MayWrite"),
+        (Several("--may-read", $"Allow listing and reading this bucket, {OrPrefix}", "BUCKET[/PREFIX]"), "MayRead"),
+        (Several("--may-write", $"Allow listing, reading, writing and deleting objects in this bucket, {OrPrefix}",
+            "BUCKET[/PREFIX]"), "MayWrite"),
         (Several("--may-restore", "Allow rewind restores in this bucket, of the keys that may be read and written.", "BUCKET"),
             "MayRestore"),
     ];

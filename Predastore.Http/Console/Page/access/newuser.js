@@ -13,6 +13,9 @@ import { newKeyDialog } from './keys.js';
 
 const caller = /** @type {{ account: string, usesBuckets: boolean }} */ (session);
 
+/** The field names a folder, also without the last slash. */
+const folderOf = (/** @type {string} */ place) => place.trim().replace(/\/.*[^/*]$/, '$&/');
+
 /** @param {(name: string) => void} added */
 export async function newUserDialog(added) {
   // They are only suggestions, so the form does without them.
@@ -32,7 +35,7 @@ export async function newUserDialog(added) {
     action: 'Add user',
     work: (/** @type {Values} */ { name, group, place, access }) => admin('identity/change', {
       account: caller.account, action: 'AddUser',
-      parameters: { UserName: name, 'Groups.member.1': group || undefined, [`${access}.member.1`]: place.trim() || undefined },
+      parameters: { UserName: name, 'Groups.member.1': group || undefined, [`${access}.member.1`]: folderOf(place) || undefined },
     }),
     done: (/** @type {Added} */ { result: { UserName, AccessKeyId, SecretAccessKey } }) => (
       newKeyDialog(UserName, AccessKeyId, SecretAccessKey, () => added(UserName))),
