@@ -19,6 +19,9 @@ internal sealed class AclScanner(Gate gate, long versionsMax)
     /// <summary>Gives what changes the public versions of a bucket; null to leave them.</summary>
     public Func<BucketRow, Func<VersionRow, Task>?> ChangeOf { get; init; } = _ => null;
 
+    /// <summary>Gets every version that is read, except delete markers.</summary>
+    public Action<VersionRow> Visit { get; init; } = _ => { };
+
     private bool IsSpent => _versions >= VersionsInRequest || IsLate;
 
     private bool IsLate => gate.Time.GetElapsedTime(_began) > RequestMax;
@@ -128,6 +131,8 @@ internal sealed class AclScanner(Gate gate, long versionsMax)
             throw new AdminException(AdminFault.Unavailable, $"The bucket {bucket.Name} cannot be listed now: {page.Code}.");
         foreach (ListEntry entry in page.Entries)
         {
+            if (entry.Version is { DeleteMarker: false } version)
+                Visit(version);
             if (Find(bucket, entry) is not { } found)
                 continue;
             scan = found.Current ? scan with { Current = scan.Current + 1 } : scan with { Noncurrent = scan.Noncurrent + 1 };

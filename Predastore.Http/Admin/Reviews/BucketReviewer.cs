@@ -21,6 +21,7 @@ internal sealed class BucketReviewer(Gate gate, TimeSpan pageTime)
     private readonly List<CallerAccess> _callers = [];
     private BucketRow _bucket = null!;
     private BucketRules _rules = null!;
+    private ObjectGrants _grants = null!;
 
     private IEnumerable<PrincipalName> NamedInPolicy
         => (_rules.Policy?.Statements ?? []).SelectMany(one => one.Principals?.Items ?? [], (_, item) => item.Name).Distinct();
@@ -31,7 +32,11 @@ internal sealed class BucketReviewer(Gate gate, TimeSpan pageTime)
         _bucket = await AclScanner.BucketAsync(gate, asked.Bucket, cancel);
         _rules = gate.Rules.Of(_bucket);
         Account[] accounts = await AccountsAsync(cancel);
-        List<string> notes = after is null ? await AddOutsidersAsync(cancel) : [];
+        _grants = new ObjectGrants(_bucket, _rules);
+        ObjectAclScan? objects = _rules.HasNoLists
+            ? null
+            : (await new AclScanner(gate, VersionsScanned) { Visit = _grants.Add }.ScanAsync(_bucket, after: null, cancel)).SoFar;
+        List<string> notes = after is null ? AddOutsiders(objects) : [];
         long began = gate.Time.GetTimestamp();
         foreach (Account account in accounts.Where(one => string.CompareOrdinal(one.Id, after?.Account) >= 0))
         {
@@ -66,20 +71,21 @@ internal sealed class BucketReviewer(Gate gate, TimeSpan pageTime)
     }
 
     // Those without an account. Returns the notes.
-    private async Task<List<string>> AddOutsidersAsync(CancellationToken cancel)
+    private List<string> AddOutsiders(ObjectAclScan? objects)
     {
-        ObjectAclScan? objects = PublicAclSettings.IgnoredBy(gate, _bucket) is null
-            ? (await new AclScanner(gate, VersionsScanned).ScanAsync(_bucket, after: null, cancel)).SoFar
-            : null;
-        VersionRow? open = objects is { Current: > 0 } or { Noncurrent: > 0 }
-            ? new() { Owner = _bucket.Owner, Attributes = new() { Acl = "public-read" } }
-            : null;
-        Add("anonymous", "anonymous", "", new(PolicyPrincipal.Anonymous, gate.Region), open);
+        Add("anonymous", "anonymous", "", new(PolicyPrincipal.Anonymous, gate.Region));
         foreach (PrincipalName service in NamedInPolicy.Where(name => name.Kind == PrincipalNameKind.Service))
             Add("service", service.Text, "", new(PolicyPrincipal.Service(service.Text), gate.Region));
-        List<string> notes = objects is null ? [] : [.. Exposures.Describe(objects).Select(SafeText.Line)];
-        if (objects is { Complete: false })
-            notes.Add($"'s3d admin public-access list --bucket {_bucket.Name}' reads more object ACLs.");
+        List<string> notes = [];
+        if (objects is not null && PublicAclSettings.IgnoredBy(gate, _bucket) is null)
+        {
+            notes.AddRange(Exposures.Describe(objects).Select(SafeText.Line));
+            if (!objects.Complete)
+                notes.Add($"'s3d admin public-access list --bucket {_bucket.Name}' reads more object ACLs.");
+        }
+
+        if (objects is { Complete: false } || !_grants.IsComplete)
+            notes.Add("Not all object ACLs were considered, so further accounts may have access to single objects.");
         if (!_rules.HasNoLists)
             notes.Add(ReviewNotes.ObjectAcls);
         return [.. notes, ReviewNotes.Outside];
@@ -149,9 +155,10 @@ internal sealed class BucketReviewer(Gate gate, TimeSpan pageTime)
     private ReviewedCaller Caller(PolicyPrincipal principal, Account account)
         => new(principal with { CanonicalId = account.CanonicalId }, gate.Region);
 
-    private void Add(string kind, string name, string about, ReviewedCaller caller, VersionRow? open = null)
+    private void Add(string kind, string name, string about, ReviewedCaller caller)
     {
-        if (new PermissionFinder(caller, _bucket, _rules) { OpenObject = open }.Find() is { } found)
+        var finder = new PermissionFinder(caller, _bucket, _rules) { OpenObjects = _grants.For(caller.Principal.Account) };
+        if (finder.Find() is { } found)
             _callers.Add(new CallerAccess(kind, name, caller.Principal.Account, SafeText.Line(about), found));
     }
 

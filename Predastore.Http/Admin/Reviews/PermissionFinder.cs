@@ -13,10 +13,14 @@ internal sealed class PermissionFinder(ReviewedCaller caller, BucketRow bucket, 
 {
     private const int PrefixesMax = 50;
 
-    private static readonly (string Action, string Verb)[] Main =
+    // The twin of an action has the same effect. Even an object without versioning has the version ID null.
+    private static readonly (string Action, string Verb, (string Action, string Verb)? Twin)[] Main =
     [
-        ("s3:ListBucket", "list"), ("s3:GetObject", "read"), ("s3:PutObject", "write"), ("s3:DeleteObject", "delete"),
-        ("s3:PutBucketPolicy", "set the policy"),
+        ("s3:ListBucket", "list", ("s3:ListBucketVersions", "list versions")),
+        ("s3:GetObject", "read", ("s3:GetObjectVersion", "read by version ID")),
+        ("s3:PutObject", "write", null),
+        ("s3:DeleteObject", "delete", ("s3:DeleteObjectVersion", "delete by version ID")),
+        ("s3:PutBucketPolicy", "set the policy", ("s3:DeleteBucketPolicy", "remove the policy")),
     ];
 
     private static readonly string[] Others =
@@ -26,14 +30,14 @@ internal sealed class PermissionFinder(ReviewedCaller caller, BucketRow bucket, 
         RewindAction.Read, RewindAction.Restore,
     ];
 
-    /// <summary>An object whose ACL counts in the best case; null for none.</summary>
-    public VersionRow? OpenObject { get; init; }
+    /// <summary>Objects whose owner and ACL count in the best case.</summary>
+    public IReadOnlyList<VersionRow> OpenObjects { get; init; } = [];
 
     /// <summary>Null if the caller may do nothing.</summary>
     public BucketPermissions? Find()
     {
-        var reasons = new PermissionReasons(caller, bucket.Name);
-        Permission[] main = [.. Main.Select(one => Judge(one.Action, one.Verb, reasons))];
+        var reasons = new PermissionReasons(caller, bucket.Name, bucket.Owner);
+        Permission[] main = [.. Main.Select(one => Widen(Judge(one.Action, one.Verb, reasons), one.Twin, reasons))];
         bool hasMain = Array.Exists(main, one => one.Allowed != Permission.No);
         List<string> others = [];
         foreach (string action in Others)
@@ -84,6 +88,18 @@ internal sealed class PermissionFinder(ReviewedCaller caller, BucketRow bucket, 
         return new(Permission.Depends, prefixes, OnlyPrefixes: prefixes.Count > 0 && !Decide(action, outside, out _).IsAllowed);
     }
 
+    // "No" and "only" must hold for the twin too. "Yes" and the prefixes stay promises about the action itself.
+    private Permission Widen(Permission found, (string Action, string Verb)? twin, PermissionReasons reasons)
+    {
+        if (twin is not var (action, verb) || (found.Allowed != Permission.No && !found.OnlyPrefixes))
+            return found;
+        Decision beyond = Decide(action, caller.Requests(isBestCase: true, excluded: found.Prefixes), out AccessRequest asked);
+        if (!beyond.IsAllowed)
+            return found;
+        reasons.Add(verb, beyond, Applying(asked, PolicyEffect.Allow), asked);
+        return new(Permission.Depends, found.Prefixes);
+    }
+
     private IEnumerable<StatementFinding> Applying(AccessRequest request, PolicyEffect effect)
         => PolicyEngine.Trace(request, new AccessTarget { Owner = bucket.Owner, Policy = rules.Policy })
             .Where(one => one.Outcome == StatementOutcome.Applies && one.Statement.Effect == effect);
@@ -95,9 +111,14 @@ internal sealed class PermissionFinder(ReviewedCaller caller, BucketRow bucket, 
         var facts = new Facts(on, action, caller);
         Decision decision =
             BucketDecision.Decide(caller.Principal, on with { Version = stored }, rules, action, facts, out asked);
-        return !decision.IsAllowed && isOfObjects && set.IsBestCase && OpenObject is not null
-            ? BucketDecision.Decide(caller.Principal, on with { Version = OpenObject }, rules, action, facts, out asked)
-            : decision;
+        foreach (VersionRow open in !decision.IsAllowed && isOfObjects && set.IsBestCase ? OpenObjects : [])
+        {
+            if (BucketDecision.Decide(caller.Principal, on with { Version = open }, rules, action, facts, out _)
+                is { IsAllowed: true } allowed)
+                return allowed;
+        }
+
+        return decision;
     }
 
     private sealed class Facts(Subject on, string action, ReviewedCaller caller) : S3Facts(on, action)

@@ -6,7 +6,7 @@ using Predastore.Http.Protocol;
 namespace Predastore.Http.Admin.Reviews;
 
 /// <summary>Collects the statements behind the permissions of one caller in one bucket, and makes one sentence of each.</summary>
-internal sealed partial class PermissionReasons(ReviewedCaller caller, string bucket)
+internal sealed partial class PermissionReasons(ReviewedCaller caller, string bucket, string owner)
 {
     private const string OtherActions = "other actions";
     private const int LimitsLengthMax = 400;
@@ -62,6 +62,7 @@ internal sealed partial class PermissionReasons(ReviewedCaller caller, string bu
     {
         { Policy: { } policy, Statement: { } statement } => Describe(policy, statement, request),
         { Reason: DecisionReason.Acl } => ("an ACL allows", ""),
+        _ when caller.Principal.Account != owner => ("the account owns objects in the bucket, which allows", ""),
         _ => ("the account owns the bucket, which allows", ""),
     };
 

@@ -57,11 +57,11 @@ public sealed record BucketReview(
 public sealed record CallerAccess(string Kind, string Name, string Account, string About, BucketPermissions Permissions);
 
 /// <summary>What one caller may do in one bucket.</summary>
-/// <param name="List">s3:ListBucket.</param>
-/// <param name="Read">s3:GetObject.</param>
+/// <param name="List">s3:ListBucket and s3:ListBucketVersions.</param>
+/// <param name="Read">s3:GetObject and s3:GetObjectVersion.</param>
 /// <param name="Write">s3:PutObject.</param>
-/// <param name="Delete">s3:DeleteObject.</param>
-/// <param name="SetPolicy">s3:PutBucketPolicy, with which a caller can grant themselves the rest.</param>
+/// <param name="Delete">s3:DeleteObject and s3:DeleteObjectVersion.</param>
+/// <param name="SetPolicy">s3:PutBucketPolicy and s3:DeleteBucketPolicy, with which a caller can gain the rest.</param>
 /// <param name="OtherActions">The other actions that are allowed for at least some requests.</param>
 /// <param name="Reasons">The statements and ACLs that decide, as sentences.</param>
 public sealed record BucketPermissions(

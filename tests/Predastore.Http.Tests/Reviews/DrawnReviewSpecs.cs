@@ -108,6 +108,8 @@ public sealed class DrawnReviewSpecs(ITestOutputHelper output) : ReviewDoor
         {
             await CheckAsync(may?.List, key, "GET", $"/{Bucket}?prefix={Uri.EscapeDataString(key)}");
             await CheckAsync(may?.Read, key, "GET", $"/{Bucket}/{key}");
+            if (may?.Read.Allowed is null or Permission.No)
+                await CheckAsync(may?.Read, key, "GET", $"/{Bucket}/{key}?versionId=null");
             await CheckAsync(may?.Write, key, "PUT", $"/{Bucket}/{key}", ("If-None-Match", "*"));
             await CheckAsync(may?.Delete, $"none/{key}", "DELETE", $"/{Bucket}/none/{key}");
             await CheckAsync(may?.Delete, $"{key}-none", "DELETE", $"/{Bucket}/{key}-none");

@@ -58,7 +58,7 @@ public sealed class ReviewSpecs : ReviewDoor
     [Fact]
     public async Task Prefixes_and_conditions_should_be_told_apart()
     {
-        const string Read = "'Action': 's3:GetObject'", List = "'Action': 's3:ListBucket', 'Resource': '*', 'Condition'";
+        const string Read = "'Action': 's3:GetObject*'", List = "'Action': 's3:ListBucket*', 'Resource': '*', 'Condition'";
         (string Statements, string Expected)[] cases =
         [
             ($"{{'Effect': 'Allow', {Read}, 'Resource': 's3:::photos/${{aws:username}}/*'}}", "no, only ann/"),
@@ -102,17 +102,55 @@ public sealed class ReviewSpecs : ReviewDoor
             => (await CallersAsync("photos")).Find(one => one.Kind == "anonymous") is { } found ? Words(found.Permissions) : null;
     }
 
+    [Theory]
+    [InlineData("'Action': 's3:GetObject', 'Resource': '*'", "yes, depends, yes, yes, yes", "read by version ID")]
+    [InlineData("'Action': 's3:GetObject', 'NotResource': 's3:::photos/a/*'", "yes, a/ and depends, yes, yes, yes", "by version")]
+    [InlineData("'Action': 's3:ListBucket', 'Resource': '*'", "depends, yes, yes, yes, yes", "list versions")]
+    [InlineData("'Action': 's3:DeleteObject', 'Resource': '*'", "yes, yes, yes, depends, yes", "delete by version ID")]
+    [InlineData("'Action': 's3:PutBucketPolicy', 'Resource': '*'", "yes, yes, yes, yes, depends", "remove the policy")]
+    public async Task Column_should_count_every_action_with_its_effect(string denied, string words, string reason)
+    {
+        await DoneAsync("PUT", "/photos");
+        await Iam.UserAsync("ann");
+        await Iam.DoneAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "p"),
+            ("PolicyDocument", Policy($"{All}, {{'Effect': 'Deny', {denied}}}")));
+
+        BucketPermissions may = (await CallersAsync("photos")).Single(one => one.Name == "ann").Permissions;
+
+        Assert.Equal(words, Words(may));
+        Assert.Contains(reason, string.Join(' ', may.Reasons));
+    }
+
+    [Theory]
+    [InlineData("x-amz-acl", "authenticated-read", false, true)]
+    [InlineData("x-amz-acl", "authenticated-read", true, false)]
+    [InlineData("x-amz-grant-read", "emailAddress=other@example.com", false, true)]
+    [InlineData("x-amz-grant-read", "emailAddress=other@example.com", true, true)]
+    public async Task Object_acl_should_list_those_whom_it_admits(string header, string value, bool ignoresPublic, bool admits)
+    {
+        await DoneAsync("PUT", "/photos");
+        await DoneAsync("PUT", "/photos/cat", "meow", (header, value));
+        if (ignoresPublic)
+            await DoneAsync("PUT", "/photos?publicAccessBlock", Block("IgnorePublicAcls"));
+
+        IEnumerable<string> outsiders = (await CallersAsync("photos")).Where(one => one.Name != "main")
+            .Select(one => $"{one.Name}: {Words(one.Permissions)}");
+
+        Assert.Equal(admits ? ["other: no, depends, no, no, no"] : [], outsiders);
+        Assert.Equal(admits ? 200 : 403, (await Call(WireDoor.Other, "GET", "/photos/cat").SendAsync()).Status);
+    }
+
     [Fact]
     public async Task Caller_with_only_an_unusual_action_should_be_listed()
     {
         await DoneAsync("PUT", "/photos");
         await Iam.UserAsync("ann");
         await Iam.DoneAsync("PutUserPolicy", ("UserName", "ann"), ("PolicyName", "old"),
-            ("PolicyDocument", Policy("{'Effect': 'Allow', 'Action': 's3:GetObjectVersion', 'Resource': '*'}")));
+            ("PolicyDocument", Policy("{'Effect': 'Allow', 'Action': 's3:GetObjectTagging', 'Resource': '*'}")));
 
         BucketPermissions may = (await CallersAsync("photos")).Single(one => one.Kind == "user").Permissions;
 
-        Assert.Equal(["s3:GetObjectVersion"], may.OtherActions);
+        Assert.Equal(["s3:GetObjectTagging"], may.OtherActions);
         Assert.Equal(["Statement 1 of old of user ann allows: other actions."], may.Reasons);
     }
 
