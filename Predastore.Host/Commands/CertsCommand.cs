@@ -2,6 +2,7 @@ using System.CommandLine;
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
+using Predastore.Shards;
 
 namespace Predastore.Host.Commands;
 
@@ -25,7 +26,8 @@ internal static class CertsCommand
                 context.Out.WriteLine((note.Made ? "made " : "kept ") + note.File + (note.Why is null ? "" : $" ({note.Why})"));
             context.Out.WriteLine($"CA: {folder.CaFile}");
             if (new ClusterFolder(result.GetRequiredValue(output)).HostFiles(Path.GetFileName(folder.CaFile)).Any())
-                context.Out.WriteLine($"Run 's3d grow --out {result.GetRequiredValue(output)}' to copy the certificates into the directory of each host.");
+                context.Out.WriteLine($"Run 's3d grow --out {ShellText.Word($"{result.GetRequiredValue(output)}")}' "
+                    + "to copy the certificates into the directory of each host.");
             if (file.Nodes.All(node => HostAddress.IsAddress(file.HostOf(node))) && file.Nodes.Any(node => !HostAddress.IsLoopback(file.HostOf(node))))
                 context.Out.WriteLine("Some programs (pgBackRest) ignore IP addresses in certificates; host names in the cluster file work with all clients.");
             return Task.FromResult(ExitCode.Ok);

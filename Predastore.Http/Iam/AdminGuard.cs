@@ -3,6 +3,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests.Rights;
+using Predastore.Shards;
 
 namespace Predastore.Http.Iam;
 
@@ -29,7 +30,7 @@ internal sealed class AdminGuard(IamCall call)
             return null;
         string upgrade = await call.LevelOfSitesAsync() < Feature.Administrators ? "finishes the upgrade of all sites, and " : "";
         return $"The admin actions of {policy.Name} have no effect until an administrator {upgrade}runs "
-            + $"'s3d admin policy enable-admin --name {policy.Name} --account {call.Account}'";
+            + $"'s3d admin policy enable-admin --name {ShellText.Word(policy.Name)} --account {call.Account}'";
     }
 
     /// <summary>Checks a change, and completes its rows.</summary>

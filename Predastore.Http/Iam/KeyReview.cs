@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
+using Predastore.Shards;
 
 namespace Predastore.Http.Iam;
 
@@ -50,7 +51,7 @@ internal static class KeyReview
     {
         var query = new FindIdentities { WithReferences = true, Names = { new IdentityName { Kind = key.Kind, Id = key.Id } } };
         IList<IdentityRow> rows = await call.Gate.Store.FindIdentitiesAsync(query, call.Cancel);
-        string remove = $"s3d admin key remove --account {key.Account} --id {key.Id}";
+        string remove = $"s3d admin key remove --account {key.Account} --id {ShellText.Word(key.Id)}";
         (string? why, string advice) = (hasAccount, key.Owner == key.Account && !key.Document.IsEmpty) switch
         {
             (false, _) => ("Its account was removed, but the key kept working.", $"It no longer works. Remove it: {remove}"),

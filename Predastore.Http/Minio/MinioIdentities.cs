@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Iam;
+using Predastore.Shards;
 
 namespace Predastore.Http.Minio;
 
@@ -192,7 +193,8 @@ internal sealed class MinioIdentities
             : parent.Length == OpenIdNameLength || account.Claims?.ContainsKey("iss") == true ? "an OpenID Connect user: in "
                 + "Predastore such users get role sessions. Create a user and a new key"
             : "who is not in the archive. "
-                + $"If this is the root user of MinIO, add --root-user {parent}, which gives the key full access to the account";
+                + $"If this is the root user of MinIO, add --root-user {ShellText.Word(parent)}, "
+                + "which gives the key full access to the account";
 
     private void TellMappings(string kind, IEnumerable<string> names)
     {

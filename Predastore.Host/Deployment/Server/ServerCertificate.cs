@@ -1,4 +1,5 @@
 using Predastore.Host.Config;
+using Predastore.Shards;
 
 namespace Predastore.Host.Deployment.Server;
 
@@ -36,7 +37,8 @@ internal sealed record ServerCertificate(CertificateFiles? Files, string Source 
         return new(Files: null)
         {
             Warning = ofMinio is not null && FilesIn(ofMinio) is not null
-                ? $"the server uses plain HTTP; to serve HTTPS with MinIO's certificate, add --certs-dir {ofMinio}"
+                ? $"the server uses plain HTTP; to serve HTTPS with MinIO's certificate, add --certs-dir "
+                    + ShellText.Word(ofMinio)
                 : null,
         };
     }

@@ -6,6 +6,7 @@ using Predastore.Http.Identity;
 using Predastore.Http.Policies;
 using Predastore.Http.PolicyRows;
 using Predastore.Http.Requests;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Exposure;
 
@@ -42,7 +43,7 @@ internal sealed class IdentityRepair(Gate gate, AccessRepairRequest asked, IMini
             };
             if (!repair.IsCertain && !named.Contains(All) && !named.Contains(finding.Name))
             {
-                string advice = $"If it came from MinIO or 'mc admin', add --policy {finding.Name}.";
+                string advice = $"If it came from MinIO or 'mc admin', add --policy {ShellText.Word(finding.Name)}.";
                 findings.Add(finding with { State = AccessFinding.Unconfirmed, Advice = advice });
             }
             else

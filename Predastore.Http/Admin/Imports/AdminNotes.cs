@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Iam;
 using Predastore.Http.PolicyRows;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Imports;
 
@@ -11,7 +12,7 @@ internal static class AdminNotes
 {
     public static string OfKey(ImportedKey key)
         => $"{key.User} has admin permissions in this store, and an import gives them to no key. "
-            + $"If they are intended, run 's3d admin key add --user {key.User}'.";
+            + $"If they are intended, run 's3d admin key add --user {ShellText.Word(key.User!)}'.";
 
     /// <summary>Null if the policy allows no admin action in either store.</summary>
     /// <param name="item">The policy of the source.</param>
@@ -20,7 +21,7 @@ internal static class AdminNotes
     /// <param name="account">The account of the policy.</param>
     public static string? Of(ImportedPolicy item, IdentityRow? old, ImportOutcome outcome, string account)
     {
-        string flags = $"--name {item.Name} --account {account}", holders = item.Holders ?? "nobody";
+        string flags = $"--name {ShellText.Word(item.Name)} --account {account}", holders = item.Holders ?? "nobody";
         bool wasEnabled = old is not null && PolicyTexts.Default(old) is { Scope: PolicyScope.Cluster } stored
             && PolicyScopes.NeededBy(stored.Text) == PolicyScope.Cluster;
         if (wasEnabled && outcome != ImportOutcome.Replaced)

@@ -10,6 +10,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Imports;
 
@@ -176,7 +177,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         (string state, string verb) = key.Id.Length == 0 ? ("missing", "add") : ("disabled", "enable");
         return key is { Id.Length: > 0, Inactive: false } ? null
             : $"Its KMS key {name} is {state} in this store, so uploads fail. "
-                + $"Before you copy, run 's3d admin encryption-key {verb} --name {name}'.";
+                + $"Before you copy, run 's3d admin encryption-key {verb} --name {ShellText.Word(name)}'.";
     }
 
     private async Task ExecuteAsync(BucketRow bucket, UpdateBucket update, CancellationToken cancel)

@@ -9,6 +9,7 @@ using Predastore.Http.Protocol;
 using Predastore.Http.Requests;
 using Predastore.Http.Requests.Rights;
 using Predastore.Http.Settings;
+using Predastore.Shards;
 
 namespace Predastore.Http.Admin.Users;
 
@@ -96,7 +97,7 @@ internal sealed class AccessExplainer(Gate gate, string firstAccount)
         string[] statements = [.. PolicyEngine.Trace(request, new AccessTarget { Owner = "", Policy = policy }).Select(Tell)];
         IEnumerable<string> missing = given.Missing.Select(key
             => $"A statement tests {key}, and this result is for a request without it. "
-                + $"Specify its value with --with {key}=VALUE.");
+                + $"Specify its value with --with {ShellText.Word($"{key}=VALUE")}.");
         return new AccessAnswer(decision.IsAllowed, decision.Explain(request), statements)
         {
             Warnings = [.. PolicyEngine.PoliciesOf(request.Principal, policy).SelectMany(one => one.Warnings), .. missing],

@@ -40,6 +40,17 @@ public sealed class KeyReviewSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.DoesNotContain(key.Id, (await ReviewAsync()).Keys);
     }
 
+    [Fact]
+    public async Task Advice_should_quote_the_key_id_for_a_shell()
+    {
+        await door.AdminAsync("AddKey", Form("AccessKeyId=a;$b", "SecretAccessKey=a-long-secret", "MayRead.member.1=photos"));
+
+        JsonNode? key = (await door.AdminAsync("ListKeysToReview"))["Keys"]!.AsArray()
+            .Single(one => $"{one!["AccessKeyId"]}" == "a;$b");
+
+        Assert.EndsWith("--id 'a;$b'", $"{key!["Advice"]}");
+    }
+
     [Theory]
     [InlineData("Deny", "s3:*", "*", "'StringEquals': {'s3:object-lock-mode': 'COMPLIANCE'}", "s3:object-lock-mode")]
     [InlineData("Allow", "iam:*", "*", "'ArnNotEquals': {'iam:PolicyARN': 'arn:aws:iam::aws:policy/A'}", "iam:policyarn")]
