@@ -137,7 +137,14 @@ internal sealed class RequestOptions(AdminContract action, TimeProvider time, IE
             parent[one.Path[^1]] = value;
         }
 
-        return (TRequest)action.Validate(Encoding.UTF8.GetBytes(request.ToJsonString()));
+        try
+        {
+            return (TRequest)action.Validate(Encoding.UTF8.GetBytes(request.ToJsonString()));
+        }
+        catch (AdminException wrong)
+        {
+            throw new StartupException(wrong.Message, ExitCode.Usage);
+        }
     }
 
     private sealed record Bound(AdminFlag Flag, Option Option, string[] Path, Func<ParseResult, JsonNode?> Value);

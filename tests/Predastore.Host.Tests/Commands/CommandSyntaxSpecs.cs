@@ -51,6 +51,7 @@ public sealed class CommandSyntaxSpecs : CommandSpecs
     [InlineData("bucket create abc --object-lock compliance", "take no value")]
     [InlineData("bucket create abc --versioning off", "take no value")]
     [InlineData("admin backup --endpoint ftp://x status", "ftp://x is not an address")]
+    [InlineData("admin history --points 0", "The number of points must be between 1 and")]
     [InlineData("bucket create photos/cat", "is not a bucket name")]
     public async Task Mistake_should_be_named_with_a_suggestion(string line, string expected)
     {
