@@ -26,7 +26,8 @@ public static class CommandLevel
         From(Feature.LdapGroupIds,
             row is { Kind: IdentityType.IdentityGroup, Directory: { EntryId: not "" } or { Revoked: not "" } }),
         From(Feature.Creators, row is { Creators.Count: > 0 } or { DisabledWith: not "" }),
-        From(Feature.ImportRecords, row is { Kind: IdentityType.IdentityImportRecord }));
+        From(Feature.ImportRecords, row is { Kind: IdentityType.IdentityImportRecord }),
+        From(Feature.SafeMigrations, row is { Kind: IdentityType.IdentityImportRecord, Description.Length: > 0 }));
 
     private static uint OfOperation(Command command, IReadOnlyDictionary<string, uint>? settings) => command.OpCase switch
     {
@@ -174,7 +175,8 @@ public static class CommandLevel
         From(Feature.VerifiedMoves,
             change.CurrentOnly || change.Accept || change.Notes.Any(note => note.Kind == NoteKind.NoteMismatch)),
         From(Feature.Reclaim, change is not { Consent: null, StopReclaim: false, Progress: null }
-            || change.Notes.Any(note => note.Kind == NoteKind.NoteKept)));
+            || change.Notes.Any(note => note.Kind == NoteKind.NoteKept)),
+        From(Feature.SafeMigrations, change is not { SourceCreatedMs: 0, Resume: false, Follow: false, Settings.Count: 0 }));
 
     private static uint Of(Fill? fill) => fill is null ? 1 : Highest(
         Feature.Moves, From(Feature.Reclaim, fill.Proof != CopyProof.Unknown || HasDriveFacts(fill.Version)));

@@ -400,6 +400,8 @@ public static class Feature
 
     /// <summary>A new write says which disks it knew, so that a shard on one that was replaced meanwhile is healed.</summary>
     public const uint SeenRenewals = 7;
+    /// <summary>A migration keeps the rewind history, and records which source it began with and what it has imported.</summary>
+    public const uint SafeMigrations = 7;
 
     /// <summary>Nodes read and delete the files on each other's MinIO drives.</summary>
     public const uint MinioDrives = 7;

@@ -12,6 +12,15 @@ public sealed partial class MigrationRow
     /// <summary>How <see cref="Error"/> begins if the copy fails in this cluster, and not at the source.</summary>
     public const string StoringFailed = $"{CopyFailed} This cluster cannot store the data:";
 
+    /// <summary>How <see cref="Error"/> begins if the source is not the one that the migration began with.</summary>
+    public const string SourceChanged = "The migration is paused, because its source has changed.";
+
+    /// <summary>
+    /// True while the migration does not use its source. The pause is in <see cref="Error"/>, so that a cluster can have it at
+    /// any feature level. From level 7 on, the state machine enforces it too.
+    /// </summary>
+    public bool IsPaused => Error.StartsWith(SourceChanged, StringComparison.Ordinal);
+
     /// <summary>True if <see cref="Error"/> is about the source.</summary>
     public bool IsSourceUnusable => Error.Length > 0 && !Error.StartsWith(StoringFailed, StringComparison.Ordinal);
 

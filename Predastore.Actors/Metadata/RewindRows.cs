@@ -33,7 +33,7 @@ public sealed partial class RewindRow
     /// <summary>An estimate of the space that the history takes, before compression and erasure coding.</summary>
     public long Weight => WeightOf(Bytes, Rows);
 
-    /// <summary>True while a migration keeps the history from being recorded.</summary>
+    /// <summary>True while a migration keeps the history from being recorded, as it does below feature level 7.</summary>
     public bool IsMigrating => GapUntil == ulong.MaxValue;
 
     /// <summary>The lowest log index at which the whole bucket can be read.</summary>

@@ -17,7 +17,7 @@ internal sealed class DoubtCheck(MigrationMetadata metadata, KeyScan scan, TimeP
     {
         // A migration that began below the level can get doubts afterwards, and counts them only among its failing versions.
         long count = migration.Sizes?.Doubtful ?? (metadata.Store.FeatureLevel >= Feature.Reclaim ? migration.Failing : 0);
-        if (count == 0 || migration is not { Reconciled: true, Move.Phase: MigrationPhase.CutOver })
+        if (count == 0 || migration is not { Reconciled: true, IsPaused: false, Move.Phase: MigrationPhase.CutOver })
         {
             _checked.Remove(migration.Move.Id);
             return false;

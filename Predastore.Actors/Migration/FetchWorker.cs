@@ -68,7 +68,8 @@ internal sealed class FetchWorker(FetchParts parts)
         SpacePlan? plan = await parts.Room.MeasureAsync(all, stop).ConfigureAwait(false);
 
         // The first scan goes first, so that clients can switch to this cluster early.
-        List<MigrationRow> listed = all.FindAll(one => one is { Scans: > 0, Move.Phase: <= MigrationPhase.CutOver });
+        List<MigrationRow> listed =
+            all.FindAll(one => one is { Scans: > 0, IsPaused: false, Move.Phase: <= MigrationPhase.CutOver });
         int copying = listed.Count(one => one.PendingVersions > 0);
         round.Progress = copying == 0 ? null : new JobProgress($"copying {Plural.Count(copying, "bucket")}");
         HashSet<string> ofUnknownSize = [.. all.Where(one => one is { Scans: 0, CutMs: > 0 }).Select(one => one.Move.Remote)];

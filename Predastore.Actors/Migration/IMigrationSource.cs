@@ -24,6 +24,10 @@ public interface IMigrationSource
     /// </summary>
     Task<Func<string, bool>?> FindWeakestKeysAsync(CancellationToken cancel) => Task.FromResult<Func<string, bool>?>(null);
 
+    /// <summary>When each bucket was created, in milliseconds. Empty unless the source is known to report true times.</summary>
+    Task<IReadOnlyDictionary<string, long>> ListCreationTimesAsync(CancellationToken cancel)
+        => Task.FromResult<IReadOnlyDictionary<string, long>>(new Dictionary<string, long>());
+
     /// <summary>
     /// One page of versions and delete markers. Without ListObjectVersions, objects are listed as null versions.
     /// </summary>

@@ -8,8 +8,8 @@ namespace Predastore.Actors.Migration;
 /// <para>
 /// The source keeps changing, its listings may omit keys, and any number of steps may run at once on any nodes. The invariant is
 /// that a version is removed only if the source really lacks it: the local rows are read before the listing, and a removal is
-/// confirmed by a request for that key alone. The state machine refuses a merge whose rows or phase have changed, and the caller
-/// then repeats the step. Thread-safe.
+/// confirmed by a request for that key alone. Nothing is merged unless <see cref="SourceGuard"/> recognizes the source. The state
+/// machine refuses a merge whose rows or phase have changed, and the caller then repeats the step. Thread-safe.
 /// </para>
 /// </summary>
 internal sealed class KeyScan(MigrationMetadata metadata)
@@ -26,22 +26,22 @@ internal sealed class KeyScan(MigrationMetadata metadata)
     /// <summary>Versions in the first page when only one key is of interest.</summary>
     public const int KeyPageRows = 100;
 
+    public SourceGuard Guard { get; } = new(metadata);
+
     /// <summary>Compares the first page of keys that have a prefix and follow a marker.</summary>
     /// <returns>The range that was compared; null if a concurrent step won, and this one must be repeated.</returns>
     public async Task<KeyRange?> StepAsync(BucketSource source, ScanPage page, CancellationToken cancel)
     {
         // The rows are read first. So a row that the listing lacks is really gone, and was not added by a later listing.
-        WholeKeys<VersionRow> local = await ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
+        WholeKeys<VersionRow> local = await metadata.ReadRowsAsync(source, page.Prefix, page.After, page.Limit, cancel)
             .ConfigureAwait(false);
         WholeKeys<ListedVersion> remote = page.IsForOneKey
             && await source.Client.ReadKeyAsync(source.Bucket.Name, page.Prefix, cancel).ConfigureAwait(false) is { } one
             ? new([.. one], page.Prefix)
             : await SourceListing.ReadAsync(source, page.Prefix, page.After, page.Limit, cancel).ConfigureAwait(false);
 
-        // Only the range that both pages cover can be compared. Null stands for the end of the prefix.
-        string? lastKey = local.Last is null || (remote.Last is not null && KeyRange.Compare(remote.Last, local.Last) < 0)
-            ? remote.Last
-            : local.Last;
+        // Only the range that both pages cover can be compared.
+        string? lastKey = SourceListing.LowerEnd(local.Last, remote.Last);
 
         MergeListing merge = NewMerge(source, ModeOf(source, page));
         ILookup<string, ListedVersion> listed = remote.Versions.ToLookup(version => version.Key);
@@ -70,7 +70,8 @@ internal sealed class KeyScan(MigrationMetadata metadata)
             lastKey is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(lastKey));
         merge.Settles = merge.Mode == MergeMode.MergeSettle ? range : null;
         merge.Step = page.AdvancesCursor ? new ScanStep { From = page.After, To = lastKey ?? "" } : null;
-        return await ProposeAsync(merge, cancel).ConfigureAwait(false) ? range : null;
+        bool isKnown = Guard.Recognizes(source, local.Versions, remote.Versions);
+        return await ProposeAsync(source, merge, isKnown, cancel).ConfigureAwait(false) ? range : null;
     }
 
     /// <summary>Looks up a key that no listing shows. Returns false if the lookup must be repeated.</summary>
@@ -82,14 +83,14 @@ internal sealed class KeyScan(MigrationMetadata metadata)
     /// <param name="cancel">Cancels the lookup.</param>
     public async Task<bool> ProbeAsync(BucketSource source, string key, bool recordsAbsence, CancellationToken cancel)
     {
-        WholeKeys<VersionRow> local = await ReadRowsAsync(source, key, "", KeyPageRows, cancel).ConfigureAwait(false);
+        WholeKeys<VersionRow> local = await metadata.ReadRowsAsync(source, key, "", KeyPageRows, cancel).ConfigureAwait(false);
         ListedVersion? current = await source.Client.FindAsync(source.Bucket.Name, key, cancel).ConfigureAwait(false);
         MergeListing merge = NewMerge(source, MergeMode.MergeProbe);
         VersionOrder.CompareCurrent(
             current, local.Versions.FindAll(row => row.Key == key && Stamp.IsImported(row.Position)), merge);
         if (source.IsCutOver && (recordsAbsence || current is not null || merge.Gone.Count > 0))
             merge.Probed = key;
-        return await ProposeAsync(merge, cancel).ConfigureAwait(false);
+        return await ProposeAsync(source, merge, isKnown: false, cancel).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -101,7 +102,8 @@ internal sealed class KeyScan(MigrationMetadata metadata)
     /// <param name="cancel">Cancels the import.</param>
     public async Task<bool> ImportKeyAsync(BucketSource source, ListedVersion seen, CancellationToken cancel)
     {
-        WholeKeys<VersionRow> local = await ReadRowsAsync(source, seen.Key, "", KeyPageRows, cancel).ConfigureAwait(false);
+        WholeKeys<VersionRow> local = await metadata.ReadRowsAsync(source, seen.Key, "", KeyPageRows, cancel)
+            .ConfigureAwait(false);
         List<VersionRow> imported = local.Versions.FindAll(row => row.Key == seen.Key && Stamp.IsImported(row.Position));
         List<ListedVersion> listed = await SourceListing.ReadKeyAsync(source, seen.Key, cancel).ConfigureAwait(false);
         if (listed.Count == 0 && imported.Count == 0
@@ -117,7 +119,7 @@ internal sealed class KeyScan(MigrationMetadata metadata)
         merge.Gone.Clear();
         merge.Gone.AddRange(imported.Where(row => row.Remote is { IsDoubtful: true }).Select(ListedVersion.Of)
             .Where(row => !listed.Exists(version => version.Id == row.Id)));
-        return await ProposeAsync(merge, cancel).ConfigureAwait(false);
+        return await ProposeAsync(source, merge, Guard.Recognizes(source, imported, listed), cancel).ConfigureAwait(false);
     }
 
     private static MergeMode ModeOf(BucketSource source, ScanPage page)
@@ -170,42 +172,17 @@ internal sealed class KeyScan(MigrationMetadata metadata)
     private static MergeListing NewMerge(BucketSource source, MergeMode mode)
         => new() { Bucket = source.Bucket.Name, Move = source.Migration.Move.Id, Mode = mode };
 
-    private async Task<WholeKeys<VersionRow>> ReadRowsAsync(
-        BucketSource source, string prefix, string after, int limit, CancellationToken cancel)
-    {
-        List<VersionRow> found = [];
-        HashSet<(string Key, string? ImportedId)> seen = [];
-        var query = new ListVersions
-        {
-            Bucket = source.Bucket.Name,
-            Prefix = prefix,
-            After = after,
-            AllVersions = true,
-            Limit = (uint)limit,
-        };
-        while (true)
-        {
-            QueryResult page = await metadata.QueryLocalAsync(new Query { ListVersions = query.Clone() }, cancel)
-                .ConfigureAwait(false);
-
-            // Clients may have written any number of local versions, so only one row per key is kept of those. A version that is
-            // replaced between two pages appears twice.
-            found.AddRange(page.Entries.Select(entry => entry.Version)
-                .Where(row => seen.Add((row.Key, Stamp.IsImported(row.Position) ? VersionId.Format(row) : null))));
-            if (!page.Truncated)
-                return new WholeKeys<VersionRow>(found, null);
-            if (SourceListing.WithoutLastKey(found, row => row.Key) is { } keys)
-                return keys;
-            (query.After, query.AfterVersion, query.Limit) = (page.NextAfter, page.NextAfterVersion, PageRows);
-        }
-    }
-
     // Splits a merge into commands that fit into the log. New versions go first, so that a changed key is never missing. Only the
     // last command marks the range as reconciled.
-    private async Task<bool> ProposeAsync(MergeListing merge, CancellationToken cancel)
+    private async Task<bool> ProposeAsync(BucketSource source, MergeListing merge, bool isKnown, CancellationToken cancel)
     {
         if (merge is { Found.Count: 0, Gone.Count: 0, Settles: null, Step: null, Probed: "" })
             return true;
+
+        // The source can lose its data between two requests of a step, so a removal needs a check that follows them all.
+        bool removes = merge.Gone.Count > 0 || merge.Found.Any(found => found.Replaces != 0);
+        if ((removes || !isKnown) && !await Guard.AdmitAsync(source, cancel).ConfigureAwait(false))
+            return false;
         if (metadata.Store.FeatureLevel < Feature.Reclaim)
             RemoveNewFields(merge);
         MergeListing command = NewCommand();

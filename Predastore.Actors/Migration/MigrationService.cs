@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
+using Predastore.Actors.Remotes;
 using Predastore.Actors.Transfers;
 
 namespace Predastore.Actors.Migration;
@@ -22,6 +24,7 @@ public sealed class MigrationService
     private readonly MigrationMetadata _metadata;
     private readonly IMigrationCluster? _cluster;
     private readonly CopyRoom _room;
+    private readonly SourceGuard _guard;
 
     /// <summary>Builds the components.</summary>
     /// <param name="store">The store of this node.</param>
@@ -34,7 +37,9 @@ public sealed class MigrationService
         IMigrationCluster? cluster = null)
     {
         (_metadata, _cluster, _room) = (new MigrationMetadata(store, open), cluster, new CopyRoom(cluster, time));
-        (var scan, var fetcher, var copied) = (new KeyScan(_metadata), new VersionFetcher(_metadata, time), new CopiedRanges());
+        (var scan, var copied) = (new KeyScan(_metadata), new CopiedRanges());
+        _guard = scan.Guard;
+        var fetcher = new VersionFetcher(_metadata, _guard, time);
         var transfers = new FetchTransfers(_metadata, fetcher, cluster is null ? null : new(_metadata, cluster), nodes, time);
         transfers.Serve();
         Store = new MigratingStore(store, new ReadThrough(_metadata, scan, fetcher, cluster, time));
@@ -68,6 +73,31 @@ public sealed class MigrationService
     /// <summary>The source of a bucket; null if the bucket does not depend on one.</summary>
     public async Task<IMigrationSource?> SourceOfAsync(string bucket, CancellationToken cancel)
         => (await _metadata.FindAsync(bucket, cancel).ConfigureAwait(false))?.Client;
+
+    /// <summary>Checks now whether sources are those that their migrations began with, and pauses or resumes these.</summary>
+    /// <returns>The error of the source for each bucket that could not be checked.</returns>
+    public async Task<IReadOnlyDictionary<string, string>> CheckSourcesAsync(
+        IEnumerable<MigrationRow> migrations, CancellationToken cancel)
+    {
+        ConcurrentDictionary<string, string> errors = [];
+        var times = new CreationTimes();
+        foreach (MigrationRow[] batch in migrations.Chunk(KeyScan.KeysAtOnce))
+            await Task.WhenAll(batch.Select(migration => CheckAsync(migration.Bucket))).ConfigureAwait(false);
+        return errors;
+
+        async Task CheckAsync(string bucket)
+        {
+            try
+            {
+                if (await _metadata.FindEvenIfChangedAsync(bucket, cancel).ConfigureAwait(false) is { } source)
+                    await _guard.CheckAsync(source, times, cancel).ConfigureAwait(false);
+            }
+            catch (RemoteStoreException error)
+            {
+                errors[bucket] = error.Message;
+            }
+        }
+    }
 
     private static Job JobOf(string name, Func<JobRound, Task> round)
         => new(name, JobEffects.DeletesData | JobEffects.ContactsOthers | JobEffects.PausesItself, Pause, round)

@@ -21,18 +21,27 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
     private readonly MigrationVerifier _verifier = new(metadata, scan);
     private readonly DoubtCheck _doubts = new(metadata, scan, time);
 
+    // When the source of each running migration was last checked.
+    private Dictionary<ulong, long> _checkedAt = [];
+
     /// <summary>Runs a bounded number of steps for each migration.</summary>
     public async Task RunAsync(JobRound round)
     {
         int count = 0;
+        var times = new CreationTimes();
+        (Dictionary<ulong, long> before, _checkedAt) = (_checkedAt, []);
         await foreach (MigrationRow migration in metadata.RunningAsync(round.Cancel).ConfigureAwait(false))
         {
             count++;
+            bool isCheckDue = !before.TryGetValue(migration.Move.Id, out long at)
+                || time.GetElapsedTime(at).TotalMilliseconds >= PauseMinMs;
+            if (!isCheckDue)
+                _checkedAt[migration.Move.Id] = at;
 
             // The deletion at the source is about to end the migration, and this job then cleans up.
             if (migration is { PendingVersions: 0, Reclaim: { Consent: not null, HasKept: false } })
                 round.Pause ??= EndPoll;
-            if (migration is { Verification: null, Move.Phase: <= MigrationPhase.CutOver }
+            if (migration is { Verification: null, IsPaused: false, Move.Phase: <= MigrationPhase.CutOver }
                 && metadata.Store.FeatureLevel >= Feature.VerifiedMoves)
                 await _verifier.RequireAsync(migration, round.Cancel).ConfigureAwait(false);
             if (migration.Move.Phase >= MigrationPhase.Dropping)
@@ -41,9 +50,9 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
                 await metadata.ChangeAsync(sweep, round.Cancel).ConfigureAwait(false);
                 round.Pause = TimeSpan.Zero;
             }
-            else if (HasWork(migration) || _doubts.IsDue(migration))
+            else if (HasWork(migration) || _doubts.IsDue(migration) || (isCheckDue && IsSuspect(migration)))
             {
-                await ScanAsync(migration, round).ConfigureAwait(false);
+                await ScanAsync(migration, isCheckDue ? times : null, round).ConfigureAwait(false);
             }
         }
 
@@ -51,11 +60,16 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
         round.Progress = count == 0 ? null : new JobProgress($"migrating {Plural.Count(count, "bucket")}");
     }
 
-    private async Task ScanAsync(MigrationRow migration, JobRound round)
+    // Without a scan, only the failing fetches show that the source has lost its data.
+    private static bool IsSuspect(MigrationRow migration) => migration is { IsPaused: true } or { Failing: > 0, Reclaim: null };
+
+    private async Task ScanAsync(MigrationRow migration, CreationTimes? times, JobRound round)
     {
         string error = "";
         try
         {
+            if (times is not null && !await CheckSourceAsync(migration, times, round.Cancel).ConfigureAwait(false))
+                return;
             await RunStepsAsync(migration, round).ConfigureAwait(false);
         }
         catch (RemoteStoreException failure)
@@ -67,8 +81,18 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
         await metadata.RecordErrorAsync(migration, MigrationRow.ListingFailed, error, round.Cancel).ConfigureAwait(false);
     }
 
+    private async Task<bool> CheckSourceAsync(MigrationRow migration, CreationTimes times, CancellationToken cancel)
+    {
+        bool isSame = await metadata.FindEvenIfChangedAsync(migration.Bucket, cancel).ConfigureAwait(false) is { } source
+            && await scan.Guard.CheckAsync(source, times, cancel).ConfigureAwait(false);
+        _checkedAt[migration.Move.Id] = time.GetTimestamp();
+        return isSame;
+    }
+
     private bool HasWork(MigrationRow migration)
     {
+        if (migration.IsPaused)
+            return false;
         if (MigrationVerifier.IsReady(migration))
             return true;
 
@@ -97,7 +121,7 @@ internal sealed class ScanWorker(MigrationMetadata metadata, KeyScan scan, TimeP
             await _doubts.RunAsync(migration, round.Cancel).ConfigureAwait(false);
         for (int steps = 0; steps < StepsMax; steps++)
         {
-            BucketSource? source = await metadata.FindAsync(bucket, round.Cancel).ConfigureAwait(false);
+            BucketSource? source = await metadata.FindEvenIfChangedAsync(bucket, round.Cancel).ConfigureAwait(false);
             if (source is not { Phase: <= MigrationPhase.CutOver } || !HasWork(source.Migration))
                 return;
             if (MigrationVerifier.IsReady(source.Migration))

@@ -77,6 +77,10 @@ public static class SourceListing
         throw InvalidListing($"does not get past the key '{key}'. A migrated key can have at most {KeyVersionsMax} versions");
     }
 
+    /// <summary>The last key that two pages both cover. Null stands for the end of the prefix.</summary>
+    internal static string? LowerEnd(string? first, string? second)
+        => first is null || (second is not null && KeyRange.Compare(second, first) < 0) ? second : first;
+
     /// <summary>Drops the last key, which may have more versions on the next page. Returns null if it is the only key.</summary>
     internal static WholeKeys<T>? WithoutLastKey<T>(List<T> versions, Func<T, string> keyOf)
     {

@@ -12,7 +12,7 @@ namespace Predastore.Actors.Migration;
 /// part, and an interrupted copy resumes at the next part. Two fetches may work on the same version: the first write wins.
 /// Thread-safe.
 /// </summary>
-internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider time)
+internal sealed class VersionFetcher(MigrationMetadata metadata, SourceGuard guard, TimeProvider time)
 {
     // The highest value of the setting copies_up_to_kib.
     private const long CopiesBytesMax = 1 << 20;
@@ -26,18 +26,28 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, TimeProvider ti
     /// </exception>
     public async Task ReadHeadersAsync(BucketSource source, ListedVersion listed, CancellationToken cancel)
     {
-        try
+        // A version whose data is already local keeps the headers that it has. They may lack a legal hold, so its absence counts
+        // only in a source that has just been recognized.
+        if (await TryReadAsync().ConfigureAwait(false) || !await guard.AdmitAsync(source, cancel).ConfigureAwait(false)
+            || await TryReadAsync().ConfigureAwait(false))
+            return;
+        await ExecuteAsync(PutOf(source, listed, null), cancel).ConfigureAwait(false);
+
+        async Task<bool> TryReadAsync()
         {
-            RemoteObject remote = await OpenAsync(source, listed, withBytes: false, cancel).ConfigureAwait(false);
-            await ExecuteAsync(PutOf(source, listed, remote), cancel).ConfigureAwait(false);
-        }
-        catch (RemoteStoreException error) when (error.Fault == RemoteStoreFault.Gone && source.IsCutOver)
-        {
-            // A version whose data is already local keeps the headers that it has.
-            QueryResult found = await metadata.QueryLocalAsync(PartsQuery(source, listed, 0), cancel).ConfigureAwait(false);
-            if (found.Version is { Remote: not null })
-                throw;
-            await ExecuteAsync(PutOf(source, listed, null), cancel).ConfigureAwait(false);
+            try
+            {
+                RemoteObject remote = await OpenAsync(source, listed, withBytes: false, cancel).ConfigureAwait(false);
+                await ExecuteAsync(PutOf(source, listed, remote), cancel).ConfigureAwait(false);
+                return true;
+            }
+            catch (RemoteStoreException error) when (error.Fault == RemoteStoreFault.Gone && source.IsCutOver)
+            {
+                QueryResult found = await metadata.QueryLocalAsync(PartsQuery(source, listed, 0), cancel).ConfigureAwait(false);
+                if (found.Version is { Remote: not null })
+                    throw;
+                return false;
+            }
         }
     }
 

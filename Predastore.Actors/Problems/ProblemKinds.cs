@@ -290,6 +290,11 @@ public static class ProblemKinds
         "Start the source, or repair its address and its key.", "s3d admin migrate status",
         "migration.md#keep-the-source-healthy"));
 
+    public static readonly ProblemKind MigrationPaused = Add(new(
+        "migration-paused", Warning, "The source of a migration has changed, so this store may have the only copy",
+        "Give the source its data back. Or else keep what was copied, or agree to follow the source.", "s3d admin migrate status",
+        "migration.md#if-the-source-loses-its-data"));
+
     public static readonly ProblemKind MigrationTooLarge = Add(new(
         "migration-too-large", Warning, "The rest of a migration does not fit on the disks",
         "Add disks, or let the migration delete each key at its source.", "s3d admin migrate status",

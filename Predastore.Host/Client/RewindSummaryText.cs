@@ -10,7 +10,7 @@ internal static class RewindSummaryText
     public const string TurnOff = "s3d admin rewind set --default --keep 0";
 
     public static string Suspended(int buckets)
-        => $"suspended for {Plural.Count(buckets, "bucket")}, where deletions are final until the import or migration ends";
+        => $"suspended for {Plural.Count(buckets, "bucket")}, where deletions are final until the migration or the upgrade ends";
 
     public static IEnumerable<string> Lines(RewindSummary? rewind)
     {

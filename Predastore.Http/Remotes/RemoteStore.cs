@@ -144,6 +144,10 @@ public sealed partial class RemoteStore : IReclaimableSource, IDisposable
         return hasVersions ? await listing.HistoryAsync(cursor, cancel) : new VerificationPage([], "");
     }
 
+    /// <inheritdoc/>
+    public Task<IReadOnlyDictionary<string, long>> ListCreationTimesAsync(CancellationToken cancel)
+        => new RemoteBuckets(Connection).ListCreationTimesAsync(cancel);
+
     IMigrationSource IMigrationSource.CurrentOnly() => CurrentOnly();
 
     Task<ReclaimTerms> IReclaimableSource.GetReclaimTermsAsync(MigrationRow migration, CancellationToken cancel)

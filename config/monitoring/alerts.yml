@@ -485,6 +485,14 @@ groups:
           summary: "A migration or an import cannot use its source: {{ $labels.subject }}"
           description: "Start the source, or repair its address and its key. Next: s3d admin migrate status"
 
+      - alert: PredastoreMigrationPaused
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="migration-paused"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The source of a migration has changed, so this store may have the only copy: {{ $labels.subject }}"
+          description: "Give the source its data back. Or else keep what was copied, or agree to follow the source. Next: s3d admin migrate status"
+
       - alert: PredastoreMigrationTooLarge
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="migration-too-large"}[2m])) == 1
         labels:

@@ -29,6 +29,7 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
         if (raise is { Level: Feature.PrivateByDefault, IgnoresPublicAcls: true }) IgnorePublicAcls();
         sites.OnLevelRaised(raise.Level);
+        context.Rewind.OnLevelRaised(raise.Level);
         return Raised(cluster, raise);
     }
 

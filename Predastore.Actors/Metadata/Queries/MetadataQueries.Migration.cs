@@ -15,7 +15,8 @@ public sealed partial class MetadataQueries
 
     // A paused migration that has listed its whole source once serves that state, and does not ask the source.
     private bool ServesLastListing(BucketRow bucket)
-        => bucket.Move is not null && HoldRows.Read(_rows).PausesJobs && _rows.Migration(bucket.Id) is { Scans: > 0 };
+        => bucket.Move is not null && _rows.Migration(bucket.Id) is { Scans: > 0 } migration
+            && (migration.IsPaused || HoldRows.Read(_rows).PausesJobs);
 
     private QueryResult Answer(ListMoves query)
     {

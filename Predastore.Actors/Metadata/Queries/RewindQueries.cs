@@ -60,10 +60,18 @@ internal sealed class RewindQueries(MetadataReader rows)
         if (Resolve(query.At, result) is not { } snapshot)
             return result;
         PastRow? found = snapshot.Find(rows, query.Key);
+        if (found is { Version.Remote: not null })
+        {
+            result.Code = ResultCode.ResultOutsideWindow;
+            result.Message = "A migration has not copied that version yet. Read it from the bucket itself.";
+            return result;
+        }
+
         if (found is { Evicted: true })
         {
             result.Code = ResultCode.ResultOutsideWindow;
-            result.Message = "The object existed at that time, but that version was evicted from the rewind history for space.";
+            result.Message = "The object existed at that time, but that version was evicted from the rewind history for space, "
+                + "or was deleted before a migration had copied it.";
             return result;
         }
 

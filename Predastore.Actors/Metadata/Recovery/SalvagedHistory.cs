@@ -151,7 +151,7 @@ internal sealed class SalvagedHistory(IOrderedKv database)
             (state.Deleted, state.DeletedIndex, state.UndeletedIndex) = (null, 0, state.DeletedIndex);
         else if (bucket.Dropped && state.Deleted is null)
             (state.Deleted, state.DeletedIndex) = (total.Clock, index);
-        if (state.IsMigrating != bucket.Move is not null)
+        if (state.IsMigrating != (bucket.Move is not null && rows.Cluster()?.FeatureLevel is not >= Feature.SafeMigrations))
             state.GapUntil = state.IsMigrating ? index : ulong.MaxValue;
         if (IsDeleted(bucket) && rows.Page(KeySchema.Versions(bucket.Id), [], 1).Count > 0)
             _losses.Add($"The bucket {name} has objects, but is recorded as deleted. Restore it before you resume the jobs.");

@@ -2,6 +2,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Migration;
 using Predastore.Actors.Problems;
 using Predastore.Http.Migration.Volume;
+using Predastore.Shards;
 
 namespace Predastore.Host.Features.Monitoring;
 
@@ -31,14 +32,21 @@ internal static class RunningMigrations
         ? problem
         : problem with { Code = ProblemKinds.MigrationStalled.Code };
 
-    /// <summary>One for each source that cannot be used or deleted, and one if the rest does not fit.</summary>
+    /// <summary>One for each source that has changed, or cannot be used or deleted, and one if the rest does not fit.</summary>
     public static IEnumerable<Problem> Problems(Func<Query, QueryResult?> ask, SpacePlan? plan)
     {
         Dictionary<string, List<MigrationRow>> all = ByRemote(ask);
         foreach ((string remote, List<MigrationRow> moves) in all)
         {
             string command = $"s3d admin migrate status --remote {remote}";
-            string? message = moves.Exists(move => move.IsSourceUnusable)
+            if (moves.Count(move => move.IsPaused) is > 0 and int paused)
+            {
+                yield return ProblemKinds.MigrationPaused.Of(
+                    $"changed source {remote}", $"The source {remote} has changed or lost its data, so the migration of "
+                        + $"{Plural.Count(paused, "bucket")} is paused: run '{command}'.") with { Command = command };
+            }
+
+            string? message = moves.Exists(move => move is { IsSourceUnusable: true, IsPaused: false })
                 ? $"The migration source {remote} is unavailable, so its migration is stalled and requests that need it get 503"
                 : moves.Exists(move => move is { Move.Phase: MigrationPhase.CutOver, Reclaim.Waits.Length: > 0 })
                 ? $"Migrated keys cannot be deleted at the source {remote} now"

@@ -28,7 +28,7 @@ internal sealed class RewindIncidents(Gate gate, TimeSpan timeBudget)
         if (row.Setting is not { KeepSeconds: > 0 })
             yield return $"Rewind is off for bucket {row.Name}.";
         if (row.IsMigrating)
-            yield return $"Rewind is suspended for bucket {row.Name} until its import or migration ends.";
+            yield return $"Rewind is suspended for bucket {row.Name} until its migration ends, or the upgrade is finished.";
         if (row.EvictedMs > 0)
             yield return $"History of bucket {row.Name} was last evicted at {TimeText.Format(row.EvictedMs)}.";
         if (buckets.Count > 1)

@@ -44,7 +44,7 @@ public sealed record RewindWindow(long KeepSeconds, bool Locked)
 /// <param name="Earliest">The earliest time that can be read or restored; null if there is none.</param>
 /// <param name="Versions">Deleted and overwritten versions in the history.</param>
 /// <param name="Evicted">When history was last freed early, for space.</param>
-/// <param name="Migrating">True during a migration, which suspends the history.</param>
+/// <param name="Migrating">True while a migration suspends the history, as it does below feature level 7.</param>
 /// <param name="Alias">For the requested time, or else for the latest one. Null if that is outside the window.</param>
 public sealed record RewindBucketStatus(
     string Name, string Id, string Account, DateTimeOffset Created, DateTimeOffset? Deleted, RewindWindow Window, bool Inherited,
@@ -62,7 +62,7 @@ public sealed record RewindLog(
 /// <param name="Change">The change number. The keys of one request share it.</param>
 /// <param name="Cause">deleted, overwritten, updated, expired, renamed, delete-marker or new-version.</param>
 /// <param name="Principal">Who made the change; empty if that is not known.</param>
-/// <param name="Evicted">True if its data was freed for space, so that it cannot be restored.</param>
+/// <param name="Evicted">True if it cannot be restored: its data was freed for space, or no migration had copied it.</param>
 public sealed record RewindLogEntry(
     ulong Change, DateTimeOffset Time, string Cause, string Key, string VersionId, long Size, string Principal, string Address,
     bool Evicted = false);

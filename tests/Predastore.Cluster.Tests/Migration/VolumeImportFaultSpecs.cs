@@ -21,8 +21,8 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         string large = string.Join(' ', Enumerable.Range(0, 400_000)), data = Server["data"];
         string part = await WriteDamagedObjectAsync(large);
         await Server.StartAsync(data, Flag, Volume);
-        Assert.Matches("Rewind +suspended for 1 bucket", Server.Hosts.LogOf(1));
-        Assert.Contains("rewind: suspended for 1 bucket", await Server.TypeAsync("status", exit: null));
+        Assert.Matches("Rewind +deleted and overwritten objects are kept", Server.Hosts.LogOf(1));
+        Assert.DoesNotContain("rewind: suspended", await Server.TypeAsync("status", exit: null));
         using (AmazonS3Client s3 = Server.Client())
         {
             await s3.DeleteObjectAsync("files", "deleted");

@@ -61,13 +61,14 @@ public sealed class HistoryTransferSpecs(ITestOutputHelper output)
         await target.S3.WriteAsync(Name, "earlier", body);
         await MixedObjects.EraseAsync(target.S3, Name);
         await target.MigrateAsync(source, Name);
-        DateTimeOffset during = await MixedObjects.NextSecondAsync();
         await target.AdminAsync("migrate cutover --remote old");
+        string later = (await target.S3.WriteAsync(Name, "later", body)).VersionId;
+        DateTimeOffset during = await MixedObjects.NextSecondAsync();
+        await target.S3.DeleteObjectAsync(Name, "later", later);
         await target.AdminAsync("migrate finish --remote old --wait");
 
-        var gap = await Assert.ThrowsAnyAsync<AmazonS3Exception>(
-            () => target.S3.GetObjectAsync(MixedObjects.AliasOf(Name, during), "imported"));
-        Assert.Contains("migration", gap.Message);
+        foreach (string key in (string[])["imported", "later"])
+            Assert.Equal(body, await target.S3.TextAsync(MixedObjects.AliasOf(Name, during), key));
         await MixedObjects.EraseAsync(target.S3, Name);
         await target.S3.DeleteBucketAsync(Name);
         await target.AdminAsync($"rewind restore --bucket {Name} --deleted --yes");

@@ -14,6 +14,8 @@ public sealed class MigrationClientSpecs
     public async Task Bucket_before_the_cutover_should_follow_the_source_and_refuse_writes()
     {
         await using MigratingGateway gateway = await MigratingGateway.StartAsync();
+        gateway.PutInSource("unchanged", isNull: true, "x");
+        await gateway.WalkAsync();
         gateway.PutInSource("k", isNull: true, "first");
         Assert.Equal("first", await gateway.GetAsync("k"));
         gateway.PutInSource("k", isNull: true, "second");

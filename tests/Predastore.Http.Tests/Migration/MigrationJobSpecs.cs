@@ -56,6 +56,7 @@ public sealed class MigrationJobSpecs
     {
         await using MigratingGateway gateway = await MigratingGateway.StartAsync();
         gateway.PutInSource("replaced", isNull: true, "early");
+        gateway.PutInSource("unchanged", isNull: true, "early");
         await gateway.CutAsync();
         await gateway.WalkAsync();
         await gateway.PutAsync("mine", "mine");

@@ -74,7 +74,7 @@ public sealed class MigrationVerificationSpecs
     [Fact]
     public async Task Object_that_is_deleted_in_the_source_should_block_the_end_until_it_is_deleted_locally()
     {
-        await using MigratingGateway gateway = await CopiedAsync();
+        await using MigratingGateway gateway = await CopiedAsync("unchanged");
         gateway.Old.Of(gateway.Bucket, "k").Clear();
 
         MigratedBucket stuck = MigrationViews.BucketOf(await gateway.FinishAsync(drop: true), 0);
@@ -173,10 +173,11 @@ public sealed class MigrationVerificationSpecs
         return gateway;
     }
 
-    private static async Task<MigratingGateway> CopiedAsync()
+    private static async Task<MigratingGateway> CopiedAsync(params string[] more)
     {
         MigratingGateway gateway = await MigratingGateway.StartAsync();
-        gateway.PutInSource("k", isNull: true, "x");
+        foreach (string key in more.Prepend("k"))
+            gateway.PutInSource(key, isNull: true, "x");
         await gateway.CutAsync();
         await gateway.WalkAsync();
         await gateway.FillAsync();

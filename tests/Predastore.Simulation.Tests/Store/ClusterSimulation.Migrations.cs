@@ -18,6 +18,9 @@ internal sealed partial class ClusterSimulation
     private const string Locked = "moved-locked";
     private const string LateKey = "late";
     private const string HiddenKey = "a/x";
+
+    // No client changes this key, so the migration always recognizes its source.
+    private const string WitnessKey = "0";
     private const int MoveEndMsMax = 240_000;
     private static readonly string[] MovedBuckets = [Plain, Locked];
 
@@ -55,6 +58,9 @@ internal sealed partial class ClusterSimulation
             await first.Store.ExecuteAsync(new Command { CreateBucket = create }, CancellationToken.None);
             await first.Store.ExecuteAsync(
                 new Command { ChangeMove = new ChangeMove { Bucket = bucket, Start = "old" } }, CancellationToken.None);
+            _old.Put(bucket, WitnessKey, bucket == Plain, SourceStartMs, BodyOf());
+            RecordInSource(bucket, WitnessKey);
+            await ImportWitnessAsync(first, bucket);
         }
 
         var rules = new LifecycleRules { Rules = { new LifecycleRule { Enabled = true, ExpireMarker = true } } };
@@ -65,6 +71,13 @@ internal sealed partial class ClusterSimulation
             ChangeSource();
             await Clock.DelayAsync(1);
         }
+    }
+
+    private async Task ImportWitnessAsync(SimProcess gate, string bucket)
+    {
+        var witness = new ListedVersion(_old.Of(bucket, WitnessKey)[0].Listed) { Stamp = Stamp.Imported(SourceStartMs) };
+        var merge = new MergeListing { Bucket = bucket, Move = (await BucketAsync(gate, bucket)).Move.Id, Found = { witness } };
+        await gate.Store.ExecuteAsync(new Command { MergeListing = merge }, CancellationToken.None);
     }
 
     private void StartMove()
@@ -141,6 +154,14 @@ internal sealed partial class ClusterSimulation
         await RepeatAsync(500, () => !AllMoves(move => move.Reconciled), _ => Task.CompletedTask);
         if (_wroteLate = _moveRandom.Chance(300))
             _old.Put(Locked, LateKey, isNull: false, 2_000_000_000_000 + Clock.Now, BodyOf());
+        Action? giveBack = _moveRandom.Chance(300) ? _old.Lose() : null;
+        await ChangeMovesAsync(new ChangeMove { Finish = true }, orIsPaused: giveBack is not null);
+        if (giveBack is null)
+            return;
+
+        // The migration must pause instead of ending, and lose nothing.
+        await RepeatAsync(500, () => !AllMoves(move => move.IsPaused), _ => Task.CompletedTask);
+        giveBack();
         await ChangeMovesAsync(new ChangeMove { Finish = true });
     }
 
@@ -155,19 +176,20 @@ internal sealed partial class ClusterSimulation
         });
     }
 
-    private async Task ChangeMovesAsync(ChangeMove change)
+    private async Task ChangeMovesAsync(ChangeMove change, bool orIsPaused = false)
     {
         foreach (string bucket in MovedBuckets)
-            await ExecuteSurelyAsync(new Command { ChangeMove = new ChangeMove(change) { Bucket = bucket } });
+            await ExecuteSurelyAsync(new Command { ChangeMove = new ChangeMove(change) { Bucket = bucket } }, orIsPaused);
     }
 
-    private Task ExecuteSurelyAsync(Command command)
+    private Task ExecuteSurelyAsync(Command command, bool orIsPaused = false)
     {
         bool isDone = false;
         return RepeatAsync(300, () => !isDone, async gate =>
         {
             CommandResult result = await gate.Store.ExecuteAsync(command.Clone(), CancellationToken.None);
-            isDone |= result.Code == ResultCode.ResultOk && gate.Acts;
+            isDone |= (result.Code == ResultCode.ResultOk || (orIsPaused && result.Code == ResultCode.ResultInvalidState))
+                && gate.Acts;
         });
     }
 

@@ -43,7 +43,7 @@ internal sealed class SourceBuckets
 {
     private static readonly Comparer<string> Order = Comparer<string>.Create(KeyRange.Compare);
 
-    private readonly Dictionary<string, SortedDictionary<string, List<SourceEntry>>> _buckets = [];
+    private Dictionary<string, SortedDictionary<string, List<SourceEntry>>> _buckets = [];
     private int _ids;
 
     /// <summary>Entries of a page at most.</summary>
@@ -60,6 +60,17 @@ internal sealed class SourceBuckets
 
     /// <summary>Names the state of the store. Nothing is deleted under a consent with another mark.</summary>
     public string Mark { get; set; } = "0";
+
+    /// <summary>The creation times that it reports, by bucket.</summary>
+    public Dictionary<string, long> CreatedMs { get; } = [];
+
+    /// <summary>Empties all buckets, as a start without the volume does. Returns what gives the data back.</summary>
+    public Action Lose()
+    {
+        Dictionary<string, SortedDictionary<string, List<SourceEntry>>> lost = _buckets;
+        _buckets = [];
+        return () => _buckets = lost;
+    }
 
     /// <summary>A copy that keeps the present versions, whatever is deleted here.</summary>
     public SourceBuckets Snapshot()
@@ -199,6 +210,9 @@ internal sealed class ModelMigrationSource(SourceBuckets buckets, Func<Task> tra
     public Func<string, bool>? IsWeak { get; init; }
 
     public Task<Func<string, bool>?> FindWeakestKeysAsync(CancellationToken cancel) => Task.FromResult(IsWeak);
+
+    public Task<IReadOnlyDictionary<string, long>> ListCreationTimesAsync(CancellationToken cancel)
+        => Task.FromResult<IReadOnlyDictionary<string, long>>(buckets.CreatedMs);
 
     public Task<RemotePage> ListAsync(
         string bucket, string prefix, string after, object? next, int limit, CancellationToken cancel)

@@ -19,6 +19,8 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
         if (_rows.Bucket(merge.Bucket) is not { Move: { } state } bucket
             || state.Id != merge.Move || !IsForPhase(merge, state.Phase))
             return Refuse(ResultCode.ResultConflict, "the move is in another phase by now");
+        if (record.IsPaused(bucket))
+            return Refuse(ResultCode.ResultConflict, "the migration is paused");
         if (!merge.Found.All(IsValid))
             return Refuse(ResultCode.ResultInvalidArgument, "a listed version needs a key, an id and an imported stamp");
         if (context.HasFeature(Feature.VersionRules)
@@ -219,7 +221,7 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
         MigrationRow migration = record.Of(bucket);
         if (migration.Reconciled || !range.Equals(KeyRange.Of([], KeyRange.BehindAll(""))))
             return;
-        migration.Reconciled = true;
+        (migration.Reconciled, migration.FollowsSource) = (true, false);
         CountScan(migration);
     }
 
@@ -232,6 +234,7 @@ internal sealed class ListingMerger(ApplyContext context, MigrationRecord record
         if (step.To.Length > 0)
             return;
         CountScan(migration);
+        migration.FollowsSource &= isFinalScan;
         if (!isFinalScan)
             return;
         migration.CleanChecks = migration.Differs ? 0 : migration.CleanChecks + 1;

@@ -33,6 +33,8 @@ internal sealed class MigrationApplier(ApplyContext context, ReplicationApplier 
         if (context.Rows.Bucket(verify.Bucket) is not { Move.Phase: <= MigrationPhase.CutOver } bucket
             || bucket.Move.Id != verify.Move)
             return Refuse(ResultCode.ResultConflict, "the migration has ended");
+        if (Record.IsPaused(bucket))
+            return Refuse(ResultCode.ResultConflict, "the migration is paused");
         if (!verify.Keys.All(verified => ValidKey(verified.Key)))
             return Refuse(ResultCode.ResultInvalidArgument, "a verified key is not valid");
         if (!new VerificationPass(context.Rows, Record, bucket).TryApply(verify))

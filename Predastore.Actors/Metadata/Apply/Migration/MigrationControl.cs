@@ -54,6 +54,8 @@ internal sealed class MigrationControl(
                 $"The move of {bucket.Name} is not cut. Stop the writes to the old store, and run 's3d admin move cut'.");
         }
 
+        if (record.IsPaused(bucket) && (change.Cut || change.Finish || change.Consent is not null))
+            return InvalidState($"The migration of {bucket.Name} is paused. 's3d admin migrate status' says how to continue.");
         if (new ReclaimControl(context, record, bucket).Apply(change) is { } notApplied)
             return notApplied;
         if (change.Cut && migration.Move.Phase == MigrationPhase.Copying)
@@ -66,6 +68,8 @@ internal sealed class MigrationControl(
             record.Enter(bucket, MigrationPhase.Dropping);
         }
 
+        if ((change.Resume || change.Follow) && migration.IsPaused)
+            Resume(bucket, migration, change.Follow);
         UpdateStatus(bucket, migration, change);
         if (change.Sweep > 0)
             Sweep(bucket, migration.Move.Phase, (int)Math.Min(change.Sweep, SweptPerCommandMax));
@@ -90,7 +94,8 @@ internal sealed class MigrationControl(
 
         if (!context.HasStamps)
             return NoStamps();
-        if (context.Rewind.StateOf(bucket.Id) is { Setting.Locked: true, Rows: > 0 })
+        if (!context.HasFeature(Feature.SafeMigrations)
+            && context.Rewind.StateOf(bucket.Id) is { Setting.Locked: true, Rows: > 0 })
         {
             return InvalidState(
                 $"The bucket {bucket.Name} has a locked rewind history, and a migration would interrupt it. "
@@ -144,12 +149,42 @@ internal sealed class MigrationControl(
             new VerificationPass(_rows, record, bucket).Begin(isFinal: pass.Final || isPassDone);
     }
 
+    // What was checked just before the pause may have been checked against the wrong source.
+    private void Resume(BucketRow bucket, MigrationRow migration, bool follows)
+    {
+        (migration.Error, migration.Cursor) = ("", "");
+
+        // What an administrator has given up was meant for the former source. And the creation time of some stores drifts.
+        if (follows)
+        {
+            (migration.Finish, migration.Drop, migration.Accept) = (false, false, false);
+            (migration.FollowsSource, migration.SourceCreatedMs) = (true, 0);
+        }
+
+        if (migration.Finish)
+            record.AskToFinish(bucket);
+        if (migration.Verification is not null)
+            new VerificationPass(_rows, record, bucket).Begin(isFinal: false);
+    }
+
     private void UpdateStatus(BucketRow bucket, MigrationRow migration, ChangeMove change)
     {
         if (change.HasBytesPerSecond)
             migration.BytesPerSecond = change.BytesPerSecond;
-        if (change.HasError && migration.Move.Phase <= MigrationPhase.CutOver)
+
+        // After a consent, the source is emptied on purpose.
+        bool isLatePause = migration.Reclaim is not null
+            && change.Error.StartsWith(MigrationRow.SourceChanged, StringComparison.Ordinal);
+        if (change.HasError && migration.Move.Phase <= MigrationPhase.CutOver && !record.IsPaused(bucket) && !isLatePause)
             migration.Error = change.Error;
+        if (change.SourceCreatedMs != 0 && !migration.HasSourceCreatedMs)
+            migration.SourceCreatedMs = change.SourceCreatedMs;
+        if (change.Settings.Count > 0)
+        {
+            migration.Settings.Clear();
+            migration.Settings.Add(change.Settings);
+        }
+
         foreach (MigrationNote note in change.Notes)
             record.AddNote(bucket, note.Kind, note.Key, note.VersionId, note.Text);
     }

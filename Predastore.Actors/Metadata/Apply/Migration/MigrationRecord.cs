@@ -19,6 +19,9 @@ internal sealed class MigrationRecord(ApplyContext context)
     /// <summary>The same, for a bucket that has one.</summary>
     public MigrationRow Of(BucketRow bucket) => Find(bucket)!;
 
+    /// <summary>True if nothing that was read from the source counts now.</summary>
+    public bool IsPaused(BucketRow bucket) => context.HasFeature(Feature.SafeMigrations) && Of(bucket).IsPaused;
+
     public void Replace(MigrationRow migration) => _migration = migration;
 
     /// <summary>Changes the phase, and stores the bucket.</summary>

@@ -75,7 +75,14 @@ internal sealed class HistoryRecorder(ApplyContext context)
     /// <summary>Call it before a new version is stored. A caller that knows the key to be new saves a seek.</summary>
     public void OnVersionInserting(BucketRow bucket, VersionRow row, VersionRow? replaced, bool isNewKey)
     {
-        if (BeginState(bucket, row) is not { IsRecording: true } state || isNewKey)
+        if (BeginState(bucket, row) is not { IsRecording: true } state)
+            return;
+
+        // The source had this version at the cutover, so a restore of a later time must not take it for a new object.
+        MergeListing? listing = context.Command.MergeListing;
+        if (listing is { Mode: not MergeMode.MergeCheck } && state.CutoverIndex != 0)
+            row.Since = state.CutoverIndex;
+        if (isNewKey || listing is not null)
             return;
         if (!row.DeleteMarker && (bucket.Versioning == Versioning.Off || !context.HasFeature(Feature.RewindIncidents)))
             return;
@@ -103,7 +110,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
 
         if (Planted.Has(PlantedBug.RewindSinceKept))
             row.Since = before.Since;
-        if (!Planted.Has(PlantedBug.RewindReferenceMissing))
+        if (before.Remote is null && !Planted.Has(PlantedBug.RewindReferenceMissing))
             context.Core.AddReference(before);
         Keep(state, before, PastCause.Updated);
     }
@@ -114,6 +121,10 @@ internal sealed class HistoryRecorder(ApplyContext context)
         // What began in this command was never visible.
         if (StateOf(bucket.Id) is not { IsRecording: true } state || row.Since == context.Index)
             return false;
+
+        // A migration drops a version whose data this store has never had.
+        if (row.Remote is not null && context.Command is { MergeListing: not null } or { ChangeMove: not null })
+            return false;
         Clock.Mark();
         PastCause deletion = context.IsLifecycleExpiry ? PastCause.Expired : PastCause.Deleted;
         if (context.Command.RenameKey?.Source == row.Key)
@@ -121,7 +132,16 @@ internal sealed class HistoryRecorder(ApplyContext context)
         bool sharesData = !(row.DataId.IsEmpty && row.UploadId.IsEmpty)
             && overwrittenBy?.DataId == row.DataId && overwrittenBy.UploadId == row.UploadId;
         Keep(state, row, overwrittenBy is null ? deletion : PastCause.Overwritten, sharesData);
-        return true;
+        return row.Remote is null;
+    }
+
+    /// <summary>The buckets that are being migrated begin to record.</summary>
+    public void OnLevelRaised(uint level)
+    {
+        if (level != Feature.SafeMigrations)
+            return;
+        foreach (BucketRow bucket in _rows.StoredBuckets().Where(bucket => bucket.Move is not null))
+            OnBucketChanged(bucket);
     }
 
     public void OnBucketCreated(BucketRow bucket)
@@ -130,12 +150,23 @@ internal sealed class HistoryRecorder(ApplyContext context)
             new RewindSettings(context).Change(bucket, setting, isOwn: false, overridesLock: false).CreatedIndex = context.Index;
     }
 
-    /// <summary>Imported versions arrive out of order and without data, so a migration is a gap in the history.</summary>
+    /// <summary>Follows the phase of a migration. Below feature level 7, a migration is a gap in the history.</summary>
     public void OnBucketChanged(BucketRow bucket)
     {
-        if (StateOf(bucket.Id) is not { } state || state.IsMigrating == bucket.Move is not null)
+        if (StateOf(bucket.Id) is not { } state)
             return;
-        if (bucket.Move is not null)
+        bool isGap = bucket.Move is not null && !context.HasFeature(Feature.SafeMigrations);
+        bool isCutOver = !isGap && bucket.Move?.Phase == MigrationPhase.CutOver;
+        if (isCutOver != (state.CutoverIndex != 0))
+        {
+            state.CutoverIndex = isCutOver ? context.Index : 0;
+            Clock.Mark();
+            Store(state);
+        }
+
+        if (state.IsMigrating == isGap)
+            return;
+        if (isGap)
             (state.GapFrom, state.GapUntil) = (state.GapUntil > state.Horizon ? state.GapFrom : context.Index, ulong.MaxValue);
         else
             (state.GapUntil, state.Horizon) = (context.Index, state.Rows == 0 ? context.Index : state.Horizon);
@@ -194,12 +225,16 @@ internal sealed class HistoryRecorder(ApplyContext context)
     {
         var row = new PastRow { Version = version, Until = context.Index, Number = _number++, Time = Clock.Now(), Cause = cause };
         row.SharesData = sharesData;
+
+        // Its data is still at the source of a migration. The row lets a restore name what it cannot bring back.
+        if (version.Remote is not null)
+            (row.Version, row.Evicted) = (version.WithoutContent(), true);
         Command command = context.Command;
         EventOrigin? origin = Origin ?? command.PutVersion?.Origin ?? command.DeleteVersions?.Origin
             ?? command.UpdateVersion?.Origin ?? command.CompleteUpload?.Origin ?? command.RenameKey?.Origin;
         (row.Principal, row.Address) = (origin?.Principal ?? command.Importer ?? "", origin?.Address ?? "");
         if (_countsReferences ??= context.HasFeature(Feature.RewindByNeed))
-            (row.IsCounted, row.ByRestore) = (!version.ContentId.IsEmpty, command.ChangeRewind is not null);
+            (row.IsCounted, row.ByRestore) = (!row.Version.ContentId.IsEmpty, command.ChangeRewind is not null);
         else
             RecordPeak(state, row);
         if (row.ByRestore)

@@ -78,11 +78,27 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
     {
         if (rows.Site() is { TakesWrites: false } site)
             return Refuse(ResultCode.ResultReadOnly, SiteGuard.WhyReadOnly(rows, site));
+        if (rows.Cluster()!.FeatureLevel >= Feature.SafeMigrations)
+            return CheckMigration(rows, source, target);
+
         // An undelete reads the current versions, whose data a migration may not have fetched yet.
         BucketRow migrating = mode == RestoreMode.Undelete && source.Move is not null ? source : target;
         return migrating.Move is null ? null : InvalidState(
             $"The bucket {migrating.Name} is being migrated. Finish the migration first, "
             + "or clone a time before it with --at and --to.");
+    }
+
+    private static CommandResult? CheckMigration(MetadataReader rows, BucketRow source, BucketRow target)
+    {
+        if (target.Move is { Phase: not MigrationPhase.CutOver })
+            return InvalidState($"The bucket {target.Name} is being migrated, and takes no writes now. Clone it with --to.");
+        return new[] { source, target }.FirstOrDefault(IsUnreconciled) is { } open
+            ? InvalidState($"The migration of {open.Name} is still comparing its keys with the source. Repeat the restore when "
+                + "'s3d admin migrate status' shows that it has listed them.")
+            : null;
+
+        bool IsUnreconciled(BucketRow bucket)
+            => bucket.Move?.Phase == MigrationPhase.CutOver && !rows.Migration(bucket.Id)!.Reconciled;
     }
 
     private static BucketSnapshot? FindSource(MetadataReader rows, ulong index, StartRestore request, out CommandResult refusal)

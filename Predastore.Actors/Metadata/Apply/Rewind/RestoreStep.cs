@@ -263,12 +263,13 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
     }
 
     // A copy above the delete markers would count against a quota a second time, so the markers are removed instead.
+    // So they are above a version whose data a migration has not fetched yet, which cannot be copied.
     // Not with bucket replication, whose other end may keep them, and not for the null marker, which a copy replaces.
     private bool TryUncover(VersionRow? hidden, VersionRow wanted)
     {
         if (!_isLevel5 || plan.IsClone || _target.Links.Count > 0 || _target.HasInboundStreams
             || !wanted.Position.Equals(hidden?.Position) || !RestoreAdmission.IsSameObject(hidden, wanted)
-            || !Quotas.Bind(rows, _target) || _job.Request.Limits is { MayRemoveMarkers: false })
+            || !(Quotas.Bind(rows, _target) || wanted.Remote is not null) || _job.Request.Limits is { MayRemoveMarkers: false })
             return false;
         List<VersionRow> above = [.. rows.Page(KeySchema.VersionsOf(_target.Id, wanted.Key), [], MarkersMax)
             .Select(row => VersionRow.Parser.ParseFrom(row.Value))
@@ -288,12 +289,20 @@ internal sealed class RestoreStep(MetadataReader rows, ulong index, RestorePlan 
             TryAdd(new PastRow { Version = row }, row, progress);
     }
 
-    // The administrator has confirmed a plan that did not replace or delete this object.
+    // The administrator has confirmed a plan that did not replace or delete this object. Or a migration has not fetched it yet,
+    // so that no undo could bring it back.
     private bool IsNewerThanPlan(string key, KeyProgress progress)
-        => _job.Request.PlannedIndex != 0 && CurrentBefore(key, progress)?.Since > _job.Request.PlannedIndex;
+        => (_job.Request.PlannedIndex != 0 && CurrentBefore(key, progress)?.Since > _job.Request.PlannedIndex)
+            || (_target.Move is not null && CurrentBefore(key, progress)?.Remote is not null);
 
     private bool TryAdd(PastRow past, VersionRow row, KeyProgress progress)
     {
+        if (row.Remote is not null)
+        {
+            tally.LeftOut(row.Key, KeyResult.Evicted);
+            return false;
+        }
+
         (VersionRow? replaced, bool needsVersionId) = SlotFor(row.Key, progress);
         if (!_admission.TryAdmit(past, row, replaced))
             return false;

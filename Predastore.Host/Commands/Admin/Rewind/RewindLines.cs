@@ -89,6 +89,6 @@ internal static class RewindLines
         if (bucket.Evicted is { } evicted)
             yield return $"History of {bucket.Name} was last evicted for space at {TimeText.Format(evicted)}.";
         if (bucket.Migrating)
-            yield return $"{bucket.Name} is being migrated, and records no history until the migration ends.";
+            yield return $"{bucket.Name} is being migrated, and records no history until the upgrade is finished.";
     }
 }

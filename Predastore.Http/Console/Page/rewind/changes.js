@@ -23,7 +23,7 @@ export const nameCell = (change, name) => named('file',
 
 /** @type {(bucket: RewindBucket, change: Change) => string | null} */
 export const whyNotRestorable = (bucket, { evicted }) => (evicted
-  ? 'Its data was evicted to free space. Only a backup can bring it back.'
+  ? 'Its data was evicted to free space, or was never migrated. Only a backup can bring it back.'
   : bucket.deleted && RESTORE_BUCKET_FIRST);
 
 /**

@@ -26,7 +26,7 @@ export const rewindHeading = (view, { name, id, deleted }, folder, actions) => (
  * @param {RewindBucket} bucket
  */
 export function whyNoHistory({ window, migrating }) {
-  if (migrating) return empty('restore', 'Rewind is suspended', 'Deletions are final until the import or migration ends.');
+  if (migrating) return empty('restore', 'Rewind is suspended', 'Deletions are final until the migration or the upgrade ends.');
   return window.keepSeconds > 0 ? null : empty('restore', 'Rewind is off', 'Turn it on in the settings of this bucket.');
 }
 

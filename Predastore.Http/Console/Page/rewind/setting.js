@@ -36,7 +36,7 @@ export const rewindCard = name => settingCard(
         ['Earliest time', moment(bucket.earliest)],
         ['History', bucket.versions > 0 && `${count(bucket.versions, 'version')}, ${size(bucket.bytes)}`],
         ['Last evicted for space', moment(bucket.evicted)],
-        ['Suspended', bucket.migrating && 'Nothing is kept until the import or migration ends.'],
+        ['Suspended', bucket.migrating && 'Nothing is kept until the migration or the upgrade ends.'],
       ]),
       may('rewind/set') && el('div.row', {}, button('Edit', () => windowDialog(bucket, standard, done))),
     ];
