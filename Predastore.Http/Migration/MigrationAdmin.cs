@@ -1,11 +1,8 @@
 using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
-using Predastore.Actors.Remotes;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Migration;
-using Predastore.Http.Admin.Users;
-using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
 using Predastore.Http.Remotes;
 using Predastore.Http.Requests;
@@ -18,7 +15,7 @@ namespace Predastore.Http.Migration;
 /// <param name="node">The migrations of this node.</param>
 public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode node)
 {
-    private const int ReportEntriesMax = 1000, KeysMax = 1000, RequestsAtOnce = 8;
+    private const int ReportEntriesMax = 1000, KeysMax = 1000;
 
     private readonly MigrationRecords _records = new(gate);
     private readonly UnmigratedBuckets _unmigrated = new(gate);
@@ -35,18 +32,11 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode
         MigrationActions.Cut.By(CutoverAsync),
         MigrationActions.Finish.By(FinishAsync),
         MigrationActions.Reclaim.By(ReclaimAsync),
+        MigrationActions.Follow.By(FollowAsync),
         MigrationActions.Cancel.By(CancelAsync),
         MigrationActions.Report.By(ReportAsync),
         MigrationActions.Slashes.By(SlashesAsync),
     ];
-
-    private static async Task<List<TResult>> InBatchesAsync<T, TResult>(IEnumerable<T> all, Func<T, Task<TResult>> call)
-    {
-        List<TResult> results = [];
-        foreach (T[] batch in all.Chunk(RequestsAtOnce))
-            results.AddRange(await Task.WhenAll(batch.Select(call)));
-        return results;
-    }
 
     private async Task<MigrationStatus> StatusAsync(
         string? remote, IReadOnlyList<string>? buckets, IReadOnlyList<string> warnings, CancellationToken cancel)
@@ -106,7 +96,8 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode
         string account = request.Account ?? firstAccount;
         await _records.Rows.RequireAccountAsync(account, cancel);
         MigrationStarted started = await RemoteMetadataRows.CallRemoteAsync(
-            () => new MigrationStarter(gate, request, account, store).RunAsync(caller, cancel), "No migration was started.");
+            () => new MigrationStarter(gate, node, request, account, store).RunAsync(caller, cancel),
+            "No migration was started.");
         return started with { Warnings = [.. started.Warnings, .. await SpaceWarningsAsync(store, started.Started, cancel)] };
     }
 
@@ -143,74 +134,35 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode
         if (await _records.BucketAsync(bucket, cancel) is not { Move.Phase: <= MigrationPhase.CutOver })
             throw new AdminException(
                 AdminFault.Refused, $"The bucket {bucket} has no running migration, so no more keys can be fetched.");
-        List<QueryResult> results = await InBatchesAsync(
+        List<QueryResult> results = await Batches.RunAsync(
             keys, key => gate.Store.QueryAsync(new Query { GetVersion = new GetVersion { Bucket = bucket, Key = key } }, cancel));
         string[] missing = [.. keys.Where((_, at) => results[at].Code != ResultCode.ResultOk)];
         return new KeysFound(keys.Count - missing.Length, missing);
     }
 
-    private async Task<MigrationStatus> CutoverAsync(MigrationCutover request, CancellationToken cancel)
+    private async Task<MigrationStatus> CutoverAsync(MigrationCutover request, AdminCaller caller, CancellationToken cancel)
     {
         await RequireResumedAsync(cancel);
         MigrationRow[] migrations = await SelectForChangeAsync(request.Remote, request.Buckets, cancel);
-        MigrationRow[] copying = [.. migrations.Where(migration => migration.Move.Phase == MigrationPhase.Copying)];
-        string[] buckets = [.. copying.Select(migration => migration.Bucket)];
-        string[] unlistable =
-            [.. copying.Where(migration => migration.Error.StartsWith(MigrationRow.ListingFailed, StringComparison.Ordinal))
-                .Select(migration => migration.Bucket)];
-        List<string> warnings = unlistable.Length == 0
-            ? []
-            : [$"The last listing of these buckets failed: {RemoteResponse.QuoteAll(unlistable)}. "
-                + "Clients get 503 for keys that cannot be listed."];
-
-        if (buckets.Length > 0 && !request.Force)
-            warnings.AddRange(await PrepareCutoverAsync(request.Remote!, copying, cancel));
-        foreach (string bucket in buckets)
-            await _records.ChangeAsync(new ChangeMove { Bucket = bucket, Cut = true }, "CutMove", cancel);
+        List<string> warnings = await new Cutover(gate, node, request, caller).RunAsync(migrations, cancel);
         return await StatusAsync(request.Remote, request.Buckets, warnings, cancel);
     }
 
-    // Checks that the source can still be listed, and copies its versioning and Object Lock one last time. Returns warnings.
-    private async Task<List<string>> PrepareCutoverAsync(string remote, MigrationRow[] migrations, CancellationToken cancel)
+    private async Task<MigrationStatus> FollowAsync(MigrationChoice request, CancellationToken cancel)
     {
-        string[] buckets = [.. migrations.Select(migration => migration.Bucket)];
-        using RemoteStore store = await _records.OpenSourceAsync(remote, cancel);
-        var settings = new SourceSettings(store.Connection);
-        List<Dictionary<string, string>> states = await RemoteMetadataRows.CallRemoteAsync(
-            () => InBatchesAsync(buckets, bucket => settings.VersioningAndLockAsync(bucket, cancel)),
-            "No bucket was cut over. --force cuts over without the source, but reads fail until the source is back.");
-        await RemoteMetadataRows.CallRemoteAsync(
-            () => InBatchesAsync(migrations, migration => (migration.CurrentOnly ? store.CurrentOnly() : store)
-                .ListAsync(migration.Bucket, "", migration.Cursor, null, KeysMax, cancel)),
-            "No bucket was cut over, because clients would get 503 for keys that cannot be listed. --force cuts over anyway.");
-
-        List<string> warnings = [.. await _unmigrated.WarningsAsync(migrations, cancel)];
-        warnings.AddRange(await StaleKeyWarningsAsync(settings, buckets[0], cancel));
-        foreach ((string name, Dictionary<string, string> state) in buckets.Zip(states))
+        await RequireResumedAsync(cancel);
+        MigrationRow[] migrations = await SelectForChangeAsync(request.Remote, request.Buckets, cancel);
+        if (!migrations.Any(migration => migration.IsPaused || migration.FollowsSource))
+            throw new AdminException(AdminFault.Refused, "None of these migrations is paused.");
+        if (gate.Store.FeatureLevel < Feature.SafeMigrations)
         {
-            if (await _records.BucketAsync(name, cancel) is not { } bucket)
-                continue;
-            if (BucketAlignment.KeepsDefaultRetention(bucket, state))
-                warnings.Add($"Bucket {name}: {BucketAlignment.DefaultRetentionKept}");
-            List<ImportResult> losses = await BucketAlignment.ApplyAsync(gate, bucket, state, replace: false, cancel);
-            await _records.ReportLossesAsync(name, losses, cancel);
+            throw new AdminException(
+                AdminFault.Refused, "Rewind could not keep what this deletes. First run 's3d admin upgrade finish'.");
         }
 
-        return warnings;
-    }
-
-    private async Task<string[]> StaleKeyWarningsAsync(SourceSettings source, string bucket, CancellationToken cancel)
-    {
-        try
-        {
-            return await _records.BucketAsync(bucket, cancel) is { } row && await source.IsMinioAsync(bucket, cancel)
-                ? await StaleKeys.WarningsAsync(gate.Store, row.Owner, await source.ExportMinioUsersAsync(null, cancel), cancel)
-                : [];
-        }
-        catch (Exception error) when (error is RemoteStoreException or MinioArchiveException)
-        {
-            return [$"The access keys of this cluster were not compared with those of the source. {error.Message}"];
-        }
+        foreach (MigrationRow migration in migrations.Where(migration => migration.IsPaused))
+            await _records.ChangeAsync(new ChangeMove { Bucket = migration.Bucket, Follow = true }, "FollowSource", cancel);
+        return await StatusAsync(request.Remote, request.Buckets, [], cancel);
     }
 
     private async Task<MigrationStatus> FinishAsync(MigrationFinish request, CancellationToken cancel)
@@ -219,6 +171,7 @@ public sealed class MigrationAdmin(Gate gate, string firstAccount, MigrationNode
         RequireLevel(request.AcceptMismatches, "--accept-mismatches");
         MigrationRow[] migrations = await SelectForChangeAsync(request.Remote, request.Buckets, cancel);
         MigrationRow[] running = [.. migrations.Where(RemoteMetadataRows.IsRunning)];
+        MigrationRecords.RequireNotPaused(running);
         string[] copying = [.. running.Where(migration => migration.Move.Phase == MigrationPhase.Copying)
             .Select(migration => migration.Bucket)];
         if (copying.Length > 0)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Migration;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Remotes;
@@ -40,6 +41,27 @@ internal sealed class MigrationRecords(Gate gate)
         HashSet<string>? selected = buckets is { Count: > 0 } ? [.. buckets] : null;
         return [.. migrations.Where(migration => selected?.Contains(migration.Bucket) != false)
             .OrderBy(migration => migration.Bucket, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Refuses an action if one of its migrations is paused.</summary>
+    public static void RequireNotPaused(IEnumerable<MigrationRow> migrations)
+    {
+        if (migrations.Where(migration => migration.IsPaused).ToArray() is [var first, ..] paused)
+        {
+            string buckets = RemoteResponse.QuoteAll([.. paused.Select(migration => migration.Bucket)]);
+            throw new AdminException(AdminFault.Refused, $"Nothing was changed, because of the buckets {buckets}. {first.Error}");
+        }
+    }
+
+    /// <summary>The same, after asking the source of the migrations whether it is the one that they began with.</summary>
+    /// <returns>The error of the source for each bucket that could not be checked.</returns>
+    public async Task<IReadOnlyDictionary<string, string>> RequireSameSourceAsync(
+        MigrationService service, MigrationRow[] migrations, CancellationToken cancel)
+    {
+        IReadOnlyDictionary<string, string> errors = await service.CheckSourcesAsync(migrations, cancel);
+        HashSet<ulong> ids = [.. migrations.Select(migration => migration.BucketId)];
+        RequireNotPaused((await SelectAsync(null, null, cancel)).Where(migration => ids.Contains(migration.BucketId)));
+        return errors;
     }
 
     /// <summary>Opens a client for the source of a migration. The caller disposes it.</summary>

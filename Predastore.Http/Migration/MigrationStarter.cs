@@ -15,7 +15,7 @@ namespace Predastore.Http.Migration;
 /// One run of <c>move/start</c>: imports the users, creates each bucket with the settings of the source, and starts its
 /// migration. Every step is idempotent, so an interrupted run is simply repeated.
 /// </summary>
-internal sealed class MigrationStarter(Gate gate, MigrationStart request, string account, RemoteStore store)
+internal sealed class MigrationStarter(Gate gate, MigrationNode node, MigrationStart request, string account, RemoteStore store)
 {
     private const string SlashesNotDropped =
         "MinIO drops the leading slashes of keys, so a client that requests '/a' finds nothing "
@@ -26,7 +26,8 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
     private readonly List<string> _started = [], _known = [];
     private readonly List<RefusedBucket> _refused = [];
     private readonly List<ImportResult> _imported = [];
-    private string[] _warnings = [];
+    private IReadOnlyDictionary<string, long> _createdMs = new Dictionary<string, long>();
+    private IReadOnlyDictionary<string, string> _unchecked = new Dictionary<string, string>();
     private bool _isMinio;
 
     private RemoteStore Source => request.CurrentOnly ? store.CurrentOnly() : store;
@@ -43,12 +44,19 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
                 $"--root-user applies only to MinIO, and the remote {request.Remote} is not MinIO.");
         MigrationRow[] existing = await _records.SelectAsync(request.Remote, null, cancel);
 
+        // A source that has lost its data has lost its users and settings too.
+        MigrationRow[] begun = [.. existing.Where(RemoteMetadataRows.IsRunning)];
+        _unchecked = await _records.RequireSameSourceAsync(node.Service, begun, cancel);
+        bool isRecognized = begun.Length > _unchecked.Count;
+        if (gate.Store.FeatureLevel >= Feature.SafeMigrations)
+            _createdMs = await store.ListCreationTimesAsync(cancel);
+
         // An access key that was revoked on this cluster after a cutover must not come back with the next bucket.
         bool skipsUsers = !request.NoUsers && !request.Replace
             && existing.Any(migration => migration is { CutMs: > 0, Cancelled: false });
         List<ImportResult> users = request.NoUsers || skipsUsers || await NamesNoBucketAsync(cancel)
             ? []
-            : await ImportUsersAsync(caller, compareKeys: existing.Length > 0, cancel);
+            : await ImportUsersAsync(caller, isRecognized, cancel);
         _imported.AddRange(users);
         ulong limit = (ulong?)request.BytesPerSecond
             ?? existing.FirstOrDefault(RemoteMetadataRows.IsRunning)?.BytesPerSecond ?? 0;
@@ -82,7 +90,7 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
         string[] warnings = skipsUsers && _isMinio
             ? ["Clients already use this cluster, so no users were imported. "
                 + "--replace overwrites the users with those of the source."]
-            : _warnings;
+            : [];
         return new MigrationStarted(_started, _known, _refused, _imported, warnings);
     }
 
@@ -108,17 +116,17 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
         return request.Buckets is { Count: > 0 };
     }
 
-    private async Task<List<ImportResult>> ImportUsersAsync(AdminCaller caller, bool compareKeys, CancellationToken cancel)
+    private async Task<List<ImportResult>> ImportUsersAsync(AdminCaller caller, bool isRecognized, CancellationToken cancel)
     {
         try
         {
             if (!_isMinio)
                 return [Lost("Users can be imported only from MinIO. Create them with 's3d admin user add'.")];
             MinioImport import = await _settings.ExportMinioUsersAsync(request.RootUser, cancel);
-            List<ImportResult> results = await new IdentityAdmin(gate, account)
-                .ImportAllAsync(new ImportRequest { Replace = request.Replace, Items = import.Items }, caller, cancel);
-            if (compareKeys)
-                _warnings = await StaleKeys.WarningsAsync(gate.Store, account, import, cancel);
+            ImportOrigin origin = ImportOrigin.Of(request.Remote!, await _records.SelectAsync(null, null, cancel), isRecognized);
+            var follower = new IdentityFollower(gate, account, origin, caller) { Replaces = request.Replace, AddsUsers = true };
+            List<ImportResult> results =
+                await follower.RunAsync(import, root => _settings.ExportMinioUsersAsync(root, cancel), cancel);
             return [.. results, .. import.Losses];
         }
         catch (MinioArchiveException error)
@@ -153,8 +161,12 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
             await RequireUsableAsync(local, createdMs, cancel);
         await (migration is { CurrentOnly: true } ? store.CurrentOnly() : Source).ListAsync(name, "", "", null, 1, cancel);
         Dictionary<string, string> state = await _settings.VersioningAndLockAsync(name, cancel);
-        List<ImportResult> results = [];
-        ImportedBucket item = await SettingsAsync(name, results, cancel) with { IgnoresPublicAcls = _isMinio };
+        if (_unchecked.TryGetValue(name, out string? error))
+            throw Refusal(error);
+        SourceBucket source = await _settings.SettingsAsync(name, _isMinio, cancel);
+        (ImportedBucket item, List<ImportResult> results) = (source.Item, [.. source.Losses]);
+        var follower = new SettingsFollower(gate, source);
+        List<ImportResult> followed = migration is null ? [] : await follower.RunAsync(migration, request.Replace, cancel);
 
         // A bucket without any settings may be left over from an interrupted run.
         bool replace = request.Replace || (migration is null && local is { Documents: { Count: 0 }, Tags: [], Quota: null });
@@ -163,19 +175,22 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
         local = await _records.BucketAsync(name, cancel) ?? throw Refusal(results[0].Reason ?? "The bucket was just deleted.");
         if (migration is null && local.Owner != account)
             throw Refusal(results[0].Reason!);
+        results.RemoveAll(result => followed.Count > 0 && result.Outcome == ImportOutcome.Same);
+        results.InsertRange(0, followed);
         results.AddRange(await BucketAlignment.ApplyAsync(gate, local, state, request.Replace, cancel));
         if (state.ContainsKey("object-lock") && await _records.BucketAsync(name, cancel) is not { ObjectLock: true })
             throw Refusal($"Object Lock cannot be enabled on the bucket, so its locks would be lost. {results[^1].Reason}");
 
         if (migration is null)
-            results.AddRange(await RecordStartAsync(item, limit, cancel));
+            results.AddRange(await RecordStartAsync(item, await follower.FirstFactsAsync(local, cancel), limit, cancel));
         (migration is null ? _started : _known).Add(name);
         _imported.AddRange(results);
         await _records.ReportLossesAsync(name, results, cancel);
     }
 
     // Returns what this migration will not carry over.
-    private async Task<List<ImportResult>> RecordStartAsync(ImportedBucket bucket, ulong limit, CancellationToken cancel)
+    private async Task<List<ImportResult>> RecordStartAsync(
+        ImportedBucket bucket, IReadOnlyDictionary<string, string> facts, ulong limit, CancellationToken cancel)
     {
         List<ImportResult> losses = [];
         if (_isMinio && gate.Store.FeatureLevel >= Feature.LeadingSlashes)
@@ -188,7 +203,10 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
             Start = request.Remote,
             BytesPerSecond = limit,
             CurrentOnly = request.CurrentOnly,
+            SourceCreatedMs = _createdMs.GetValueOrDefault(bucket.Name),
         };
+        if (gate.Store.FeatureLevel >= Feature.SafeMigrations)
+            start.Settings.Add(facts.ToDictionary());
         await _records.ChangeAsync(start, "StartMove", cancel);
         if (request.CurrentOnly)
         {
@@ -218,28 +236,5 @@ internal sealed class MigrationStarter(Gate gate, MigrationStart request, string
             throw Refusal(
                 "The bucket already has objects on this cluster. "
                 + "A migration needs an empty bucket, so move them to another bucket.");
-    }
-
-    // All settings except versioning and Object Lock, which BucketAlignment copies.
-    private async Task<ImportedBucket> SettingsAsync(string name, List<ImportResult> losses, CancellationToken cancel)
-    {
-        try
-        {
-            if (_isMinio && await _settings.ExportMinioSettingsAsync(name, cancel) is { Items: [ImportedBucket item] } import
-                && item.Name == name)
-            {
-                losses.AddRange(import.Losses);
-                var others = item.Settings.Where(one => one.Key is not ("versioning" or "object-lock")).ToDictionary();
-                return item with { Settings = others };
-            }
-        }
-        catch (MinioArchiveException error)
-        {
-            ReportLoss($"Its quota, if it has one, was not migrated. {error.Message}");
-        }
-
-        return await _settings.SettingsAsync(name, ReportLoss, cancel);
-
-        void ReportLoss(string reason) => losses.Add(new ImportResult("bucket", name, ImportOutcome.Lost, reason));
     }
 }

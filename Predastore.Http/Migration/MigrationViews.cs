@@ -46,6 +46,7 @@ internal static class MigrationViews
             Verifying = IsVerifying(migration),
             Verified = CountsOf(migration),
             Stuck = IsStuck(migration),
+            Paused = migration.IsPaused,
             BytesPerSecond = (long)PerSecond(migration, migration.Rate?.Bytes ?? 0, nowMs),
             Limit = (long)migration.BytesPerSecond,
             Reclaim = migration.Reclaim is not { } reclaim

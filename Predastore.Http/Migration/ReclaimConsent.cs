@@ -41,6 +41,7 @@ internal sealed class ReclaimConsent(Gate gate, MigrationNode node)
             throw Refusal("All migrations from this source have ended.");
         if (gate.Store.FeatureLevel < Feature.Reclaim)
             throw Refusal("Older nodes cannot reclaim. Finish the upgrade with 's3d admin upgrade finish'.");
+        MigrationRecords.RequireNotPaused(migrations);
         Array.ForEach(migrations, migration => RequireReady(migration, request));
         if (!node.IsKeySaved())
         {
@@ -69,6 +70,8 @@ internal sealed class ReclaimConsent(Gate gate, MigrationNode node)
             changes.Add(new ChangeMove { Bucket = migration.Bucket, Consent = consent });
         }
 
+        if (await _records.RequireSameSourceAsync(node.Service, migrations, cancel) is { Count: > 0 } errors)
+            throw Refusal($"{errors.First().Value} No bucket is reclaimed.");
         foreach (ChangeMove change in changes.Where(_ => !request.DryRun))
             await _records.ChangeAsync(change, "ReclaimMove", cancel);
         string?[] warnings =

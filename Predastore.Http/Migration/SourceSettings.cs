@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Predastore.Actors.Remotes;
+using Predastore.Http.Admin.Imports;
 using Predastore.Http.Admin.Users;
 using Predastore.Http.Minio;
 using Predastore.Http.Protocol;
@@ -45,40 +46,28 @@ internal sealed partial class SourceSettings(RemoteConnection connection)
         return settings;
     }
 
-    /// <summary>Reads all other settings through the S3 API.</summary>
-    /// <param name="bucket">The bucket name.</param>
-    /// <param name="reportLoss">Called with one sentence for each setting that cannot be migrated.</param>
-    /// <param name="cancel">Cancels the requests.</param>
-    public async Task<ImportedBucket> SettingsAsync(string bucket, Action<string> reportLoss, CancellationToken cancel)
+    /// <summary>Reads all other settings: from MinIO's export if possible, and else through the S3 API.</summary>
+    public async Task<SourceBucket> SettingsAsync(string bucket, bool isMinio, CancellationToken cancel)
     {
-        string[] names = [.. PortableSettings, .. StoreSpecificSettings];
-        RemoteResponse[] responses = await Task.WhenAll(
-            names.Select(name => connection.SendAsync(RemoteCall.Of(bucket).With(name), cancel)));
-        Dictionary<string, string> settings = [];
-        foreach ((string name, RemoteResponse response) in names.Zip(responses))
+        List<ImportResult> losses = [];
+        try
         {
-            // Garage sends no error document for a setting that a bucket lacks.
-            if (IsAbsent(response) || response is { Status: 404, Code: "" })
-                continue;
-            if (response.Status is 408 or 429 or >= 500)
-                throw connection.Refusal(response, $"read the setting {name} of the bucket {bucket}");
-            if (!response.IsOk || response.Body is null
-                || (response.Document is null && PortableSettings.Contains(name) && response.Body.Length > 0))
-                reportLoss(
-                    $"Its setting {name} cannot be read: {response.Summary}. "
-                    + "If the source has this setting, set it again on this cluster.");
-            else if (IsEmpty(name, response))
-                continue;
-            else if (name == ReplicationDocument.Name)
-                reportLoss($"Its setting {name}: {ReplicationDocument.StaysBehind}");
-            else if (StoreSpecificSettings.Contains(name))
-                reportLoss(
-                    $"Its setting {name} refers to resources of the source and was not migrated. Set it again on this cluster.");
-            else if (Normalize(name, Encoding.UTF8.GetString(response.Body), reportLoss) is { } text)
-                settings[name] = text;
+            if (isMinio && await ExportMinioSettingsAsync(bucket, cancel) is { Items: [ImportedBucket item] } import
+                && item.Name == bucket)
+            {
+                var others = item.Settings.Where(one => one.Key is not ("versioning" or "object-lock")).ToDictionary();
+                return new SourceBucket(item with { Settings = others }, import.Losses) { IsMinio = true };
+            }
+        }
+        catch (MinioArchiveException error)
+        {
+            ReportLoss($"Its quota, if it has one, was not migrated. {error.Message}");
         }
 
-        return new ImportedBucket { Name = bucket, Settings = settings };
+        SourceBucket read = await ReadThroughS3Async(bucket, ReportLoss, cancel);
+        return read with { Item = read.Item with { IgnoresPublicAcls = isMinio }, Losses = losses, IsMinio = isMinio };
+
+        void ReportLoss(string reason) => losses.Add(new ImportResult("bucket", bucket, ImportOutcome.Lost, reason));
     }
 
     /// <summary>
@@ -163,6 +152,46 @@ internal sealed partial class SourceSettings(RemoteConnection connection)
             reportLoss($"Its setting {name} is not valid XML. Set it again on this cluster.");
             return null;
         }
+    }
+
+    private async Task<SourceBucket> ReadThroughS3Async(string bucket, Action<string> reportLoss, CancellationToken cancel)
+    {
+        string[] names = [.. PortableSettings, .. StoreSpecificSettings];
+        RemoteResponse[] responses = await Task.WhenAll(
+            names.Select(name => connection.SendAsync(RemoteCall.Of(bucket).With(name), cancel)));
+        Dictionary<string, string> settings = [];
+        List<string> unread = [BucketImport.QuotaName];
+        string? policy = null;
+        foreach ((string name, RemoteResponse response) in names.Zip(responses))
+        {
+            // Garage sends no error document for a setting that a bucket lacks.
+            if (IsAbsent(response) || response is { Status: 404, Code: "" })
+                continue;
+            if (response.Status is 408 or 429 or >= 500)
+                throw connection.Refusal(response, $"read the setting {name} of the bucket {bucket}");
+            if (!response.IsOk || response.Body is null
+                || (response.Document is null && PortableSettings.Contains(name) && response.Body.Length > 0))
+            {
+                unread.Add(name);
+                reportLoss(
+                    $"Its setting {name} cannot be read: {response.Summary}. "
+                    + "If the source has this setting, set it again on this cluster.");
+                continue;
+            }
+
+            if (IsEmpty(name, response))
+                continue;
+            policy = name == BucketSettings.Policy.Subresource ? Encoding.UTF8.GetString(response.Body) : policy;
+            if (name == ReplicationDocument.Name)
+                reportLoss($"Its setting {name}: {ReplicationDocument.StaysBehind}");
+            else if (StoreSpecificSettings.Contains(name))
+                reportLoss(
+                    $"Its setting {name} refers to resources of the source and was not migrated. Set it again on this cluster.");
+            else if (Normalize(name, Encoding.UTF8.GetString(response.Body), reportLoss) is { } text)
+                settings[name] = text;
+        }
+
+        return new(new ImportedBucket { Name = bucket, Settings = settings }, []) { Unread = unread, ForeignPolicy = policy };
     }
 
     private async Task<MinioImport> ExportAsync(

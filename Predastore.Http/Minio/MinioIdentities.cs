@@ -133,6 +133,8 @@ internal sealed class MinioIdentities
         bool isLocal = _users.ContainsKey(parent);
         string? user = isLocal ? _userNames[parent] : MinioDirectory.OwnerOf(account);
         bool isOfRoot = parent.Length > 0 && parent == _root && user is null;
+        if (!isOfRoot && user is null && account.SecretKey is not null)
+            _import.KeysWithoutUser.Add((id, account.SecretKey, parent));
         if (!isOfRoot && user is null)
             _import.Lose("key", id, $"It belongs to {parent}, {Explain(parent, account)}");
         else if (expires <= _now)

@@ -16,6 +16,9 @@ public sealed class MinioImport
     /// <summary>What does not carry over, and why.</summary>
     public IReadOnlyList<ImportResult> Losses => _losses;
 
+    /// <summary>The service accounts whose parent is not in the archive. Those of MinIO's root user are among them.</summary>
+    internal List<(string Id, string Secret, string Parent)> KeysWithoutUser { get; } = [];
+
     /// <summary>Reads archives.</summary>
     /// <param name="iam">What <c>mc admin cluster iam export</c> wrote; null for none.</param>
     /// <param name="buckets">What <c>mc admin cluster bucket export</c> wrote; null for none.</param>

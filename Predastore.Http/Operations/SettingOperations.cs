@@ -82,9 +82,7 @@ internal static class SettingOperations
     public static Task DeleteAsync(S3Request request, BucketRow bucket, BucketSetting setting)
     {
         var update = new UpdateBucket();
-        if (setting.Document.Length > 0)
-            update.DeleteDocuments.Add(setting.Document);
-        setting.Clear?.Invoke(update);
+        setting.Remove(update);
         bool isSet = setting.Document.Length == 0 || bucket.Documents.ContainsKey(setting.Document);
         return ClearAsync(request, bucket, update, isSet);
     }

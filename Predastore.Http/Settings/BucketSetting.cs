@@ -90,6 +90,14 @@ internal class BucketSetting(string subresource, string operation, string action
     public virtual void Apply(SettingChange change)
         => (Change ?? throw new InvalidOperationException($"The setting {subresource} has no reader."))(change);
 
+    /// <summary>Adds its removal to a change of the row.</summary>
+    public void Remove(UpdateBucket update)
+    {
+        if (Document.Length > 0)
+            update.DeleteDocuments.Add(Document);
+        Clear?.Invoke(update);
+    }
+
     /// <summary>Writes the answer to GET; null if it is not set, or if the stored bytes are the answer.</summary>
     public virtual Action<S3XmlWriter>? AnswerOf(BucketRow bucket, BucketRules rules) => Show?.Invoke(bucket);
 

@@ -20,6 +20,9 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
     /// <summary>What an import calls the servers to which MinIO replicates a bucket.</summary>
     public const string ReplicationTargets = "replication targets";
 
+    /// <summary>What an import calls the quota of a bucket.</summary>
+    public const string QuotaName = "quota";
+
     private const int AttemptsMax = 5;
 
     /// <summary>Takes it over. A setting that cannot be had stays behind alone.</summary>
@@ -122,7 +125,13 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
         if (item.QuotaBytes > 0 && item.QuotaBytes != bucket.Quota?.Bytes)
         {
             update.Quota = new Quota { Bytes = item.QuotaBytes, Objects = bucket.Quota?.Objects ?? 0 };
-            differences.Add("quota");
+            differences.Add(QuotaName);
+        }
+
+        foreach (string name in item.Removed)
+        {
+            Remove(name, bucket, update);
+            differences.Add(name);
         }
 
         return (update, differences);
@@ -136,7 +145,8 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             }
             catch (S3Exception error)
             {
-                losses.Add(ImportResult.Of(item, ImportOutcome.Lost, $"Its setting {name}: {error.Error.Message}"));
+                losses.Add(ImportResult.Of(item, ImportOutcome.Lost, $"Its setting {name}: {error.Error.Message}")
+                    with { IsDisputed = true });
             }
         }
 
@@ -146,6 +156,16 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
             update = await BucketPolicies.PutAsync(gate.Identities, gate.Store, gate.Rules, bucket, text, locksOutRoot: false, cancel);
             return bucket.Documents.TryGetValue(BucketRules.PolicyDocument, out ByteString? old) && PolicyTexts.AreSame(text, old.Span);
         }
+    }
+
+    private static void Remove(string name, BucketRow bucket, UpdateBucket update)
+    {
+        if (name == QuotaName)
+            update.Quota = new Quota { Objects = bucket.Quota?.Objects ?? 0 };
+        else if (name == BucketSettings.Policy.Subresource)
+            update.MergeFrom(BucketPolicies.Remove(bucket));
+        else
+            BucketSettings.Find(name)!.Remove(update);
     }
 
     // Adds a setting to the change, and says whether the bucket has it already.

@@ -9,7 +9,8 @@ using Predastore.Http.PolicyRows;
 namespace Predastore.Http.Admin.Imports;
 
 /// <summary>Takes over policies, groups, users and keys. One command of the metadata group holds all of a request, or as much of it as fits.</summary>
-internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, bool replace, bool restoresRemoved)
+internal sealed class IdentityImport(
+    IamApi api, IamCaller caller, bool dryRun, bool replace, bool restoresRemoved, ImportOrigin? origin)
 {
     /// <summary>The metadata group takes commands of 256 KiB.</summary>
     private const int ChangeBytesMax = 200 << 10;
@@ -43,7 +44,7 @@ internal sealed class IdentityImport(IamApi api, IamCaller caller, bool dryRun, 
         async Task<object?[]> Attempt(IamCall call)
         {
             call.Require($"{items.Count} entries, {items[0].Name} to {items[^1].Name}");
-            results = await new ImportAttempt(call, dryRun, replace, restoresRemoved, ldap).RunAsync(items);
+            results = await new ImportAttempt(call, dryRun, replace, restoresRemoved, ldap, origin).RunAsync(items);
             return call.Change?.CalculateSize() > ChangeBytesMax ? throw new TooLargeException() : [];
         }
     }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin.Users;
@@ -10,15 +12,19 @@ using Predastore.Http.PolicyRows;
 namespace Predastore.Http.Admin.Imports;
 
 /// <summary>One try to take items over: it compares each with what is there, and writes what is new or to be replaced.</summary>
-internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, bool restoresRemoved, IdentityRow? ldap)
+internal sealed class ImportAttempt(
+    IamCall call, bool dryRun, bool replace, bool restoresRemoved, IdentityRow? ldap, ImportOrigin? origin)
 {
     private const string Unconfirmed = "not yet confirmed by the directory";
 
     private readonly Dictionary<(IdentityType Kind, string Folded), IdentityRow> _named = [];
     private readonly Dictionary<string, IdentityRow> _keys = new(StringComparer.Ordinal);
     private readonly AdminIdentities _administrators = new(call);
-    private readonly ImportRecords _records = new(call);
+    private readonly ImportRecords _records = new(call, origin);
     private readonly HashSet<(IdentityType Kind, string Name)> _wanted = [];
+
+    // Of the item at hand.
+    private ImportBasis _basis = new([]);
 
     public async Task<IReadOnlyList<ImportResult>> RunAsync(IReadOnlyList<ImportedItem> items)
     {
@@ -41,8 +47,9 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             try
             {
                 results.Add(await TakeAsync(item));
-                if (!dryRun && results[^1].Outcome != ImportOutcome.Differs && !IsEmptyMapping(item))
-                    _records.Add(item);
+                bool isImported = results[^1].Outcome != ImportOutcome.Differs;
+                if (!dryRun && (_records.Has(ImportRecords.KindOf(item), item.Name) || (isImported && !IsEmptyMapping(item))))
+                    _records.Put(item, _basis, isImported);
             }
             catch (IamError error)
             {
@@ -85,6 +92,9 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         IdentityRow? old = Find(IdentityType.IdentityPolicy, item.Name);
         string? difference = old is null || PolicyTexts.AreSame(PolicyTexts.Default(old).Text.Span, text.Span) ? null
             : "The existing policy has a different document.";
+        _basis = _records.BasisOf(item, old, replace);
+        string local = old is null ? "" : PolicyTexts.Default(old).Text.ToStringUtf8();
+        _basis.Takes("text", text.ToStringUtf8(), local, old is not null && difference is null);
         ImportResult result = Settle(item, old, difference, () =>
         {
             IdentityRow row = old?.Clone() ?? New(IdentityType.IdentityPolicy, item.Name);
@@ -111,10 +121,12 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         bool isUnmapped = old is null || IsUnmapped(old);
         if (isUnmapped)
             RequireNotRemoved(kind, item.Name);
+        _basis = _records.BasisOf(item, isUnmapped ? null : old, replace);
+        string[] ids;
         try
         {
-            row.Policies.Clear();
-            row.Policies.AddRange(PolicyIds(policies));
+            ids = PolicyIds(isUnmapped ? policies : Remaining(IdentityType.IdentityPolicy, policies));
+            MergePolicies(row, ids);
         }
         catch (IamError error) when (isUnmapped)
         {
@@ -127,7 +139,7 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
 
         if (isUnmapped && row.Policies.Count > 0)
             old = null;
-        string? difference = old is null || old.Policies.ToHashSet().SetEquals(row.Policies)
+        string? difference = old is null || old.Policies.ToHashSet().SetEquals(ids)
             ? null
             : await TellAsync(IdentityType.IdentityPolicy, "policies", old.Policies, policies);
         return Settle(item, old, difference, () => row);
@@ -135,9 +147,21 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
 
     private static bool IsUnmapped(IdentityRow row) => row is { Policies.Count: 0, Directory.HadPolicies: false };
 
-    private string[] PolicyIds(IReadOnlyList<string> policies)
+    private string[] PolicyIds(IEnumerable<string> policies) => Bounded(Ids(IdentityType.IdentityPolicy, policies));
+
+    private void MergePolicies(IdentityRow row, string[] ids)
     {
-        string[] ids = Ids(IdentityType.IdentityPolicy, policies);
+        string[] merged = Bounded([.. _basis.Merge("policy", ids, row.Policies)]);
+        row.Policies.Clear();
+        row.Policies.AddRange(merged);
+    }
+
+    // What an administrator has removed from this store must not keep the other changes of the source from an identity.
+    private IEnumerable<string> Remaining(IdentityType kind, IEnumerable<string> names)
+        => names.Where(name => origin is null || restoresRemoved || Find(kind, name) is not null || !_records.Has(kind, name));
+
+    private static string[] Bounded(string[] ids)
+    {
         return ids.Length <= Attachments.AttachedMax ? ids : throw IamError.Limit(
             $"It has {ids.Length} policies, and the limit is {Attachments.AttachedMax}. Merge some of them.");
     }
@@ -146,11 +170,16 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
     {
         if (DirectoryNames.IsName(item.Name))
             throw IamError.Invalid("The groups of a directory user come from the directory. Omit them.");
-        string[] policyIds = PolicyIds(policies), groupIds = Ids(IdentityType.IdentityGroup, groups);
-        if (groupIds.Length > GroupActions.GroupsMax)
-            throw IamError.Limit(
-                $"The user is in {groupIds.Length} groups, and the limit is {GroupActions.GroupsMax}. Merge some of the groups.");
         IdentityRow? old = Find(kind, item.Name);
+        string[] policyIds = PolicyIds(old is null ? policies : Remaining(IdentityType.IdentityPolicy, policies));
+        string[] groupIds = Ids(IdentityType.IdentityGroup, old is null ? groups : Remaining(IdentityType.IdentityGroup, groups));
+        _basis = _records.BasisOf(item, old, replace);
+        IdentityRow row = old?.Clone() ?? New(kind, item.Name);
+        MergePolicies(row, policyIds);
+        List<string> merged = _basis.Merge("group", groupIds, row.Groups);
+        if (merged.Count > GroupActions.GroupsMax)
+            throw IamError.Limit(
+                $"The user is in {merged.Count} groups, and the limit is {GroupActions.GroupsMax}. Merge some of the groups.");
         if (old is null && ldap is not null && kind == IdentityType.IdentityUser)
             await DirectoryRows.RequireNoLoginAsync(call, item.Name);
         string? difference = null;
@@ -160,11 +189,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             difference = $"{difference} {await TellAsync(IdentityType.IdentityGroup, "groups", old.Groups, groups)}".TrimStart();
         return Settle(item, old, difference, () =>
         {
-            IdentityRow row = old?.Clone() ?? New(kind, item.Name);
-            row.Policies.Clear();
-            row.Policies.AddRange(policyIds);
             row.Groups.Clear();
-            row.Groups.AddRange(groupIds);
+            row.Groups.AddRange(merged);
             return row;
         });
     }
@@ -188,9 +214,22 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             .. Differs(old.ExpiresMs != expires, "end"), .. Differs(!PolicyTexts.AreSame(old.Document.Span, policy.Span), "policy"),
         ];
 
+        _basis = _records.BasisOf(item, old, replace);
+        bool keepsOwner = Keeps("user", owner, old?.Owner);
+        bool keepsEnd = Keeps("end", $"{expires}", $"{old?.ExpiresMs}");
+        bool keepsPolicy = Keeps("policy", policy.ToStringUtf8(), old?.Document.ToStringUtf8());
+        bool keepsStatus = Keeps(
+            "status", $"{item.Inactive}", $"{old?.Inactive}", item.Inactive ? ImportVerdict.Take : ImportVerdict.Keep);
+
+        // Two bytes of a hash are no help in guessing a secret. If they miss its change, the difference is a dispute.
+        string print = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes($"{item.Name}/{item.Secret}")), 0, 2);
+        bool keepsSecret = Keeps("secret", print, "");
+        if (!keepsSecret)
+            _basis.Agree("secret", print, "");
+
         // It is the credential of the source, even if it was deactivated or restricted here.
-        if (!dryRun && old is not null && !differences.Contains("secret"))
-            _records.Add(item);
+        if (!dryRun && old is not null && !differences.Contains("secret") && !_records.Has(IdentityType.IdentityKey, item.Name))
+            _records.Put(item, _basis, isAsInSource: false);
 
         // A local user, group or policy of the source may share only its name with one that administers this store.
         bool isDelegated = (old is null || differences.Intersect(["user", "secret"]).Any()) && item.User is not null
@@ -199,10 +238,13 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
         ImportResult result = Settle(item, old, differences.Length == 0 ? null : "The existing entry has a different "
             + $"{string.Join(", ", differences)}.", () =>
         {
-            (IdentityRow row, _) = KeyActions.New(call, new IdentityRow { Id = owner }, item.Name, item.Secret);
-            (row.Inactive, row.ExpiresMs, row.Document, row.Description) = (item.Inactive, expires, policy, item.Description);
+            var holder = new IdentityRow { Id = keepsOwner ? old!.Owner : owner };
+            (IdentityRow row, _) = KeyActions.New(call, holder, item.Name, item.Secret);
+            (row.Inactive, row.ExpiresMs) = (keepsStatus ? old!.Inactive : item.Inactive, keepsEnd ? old!.ExpiresMs : expires);
+            (row.Document, row.Secret) = (keepsPolicy ? old!.Document : policy, keepsSecret ? old!.Secret : row.Secret);
+            row.Description = item.Description;
             (row.CreatedMs, row.Delegated) = (old?.CreatedMs ?? row.CreatedMs, isDelegated);
-            MinioOriginals.KeepPolicy(row, item.MinioPolicy);
+            MinioOriginals.KeepPolicy(row, keepsPolicy ? null : item.MinioPolicy);
             MinioOriginals.KeepName(row, item.MinioName);
 
             // A key that works again must not bring back the sessions from before it was disabled.
@@ -211,7 +253,15 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
                 SessionGrounds.End(row, call.NowMs);
             return row;
         });
+        result = result with { IsDisputed = result.IsDisputed && !_keys[item.Name].Inactive };
         return isDelegated && result.Outcome != ImportOutcome.Differs ? result with { Note = AdminNotes.OfKey(item) } : result;
+
+        // True if the existing key keeps a value that differs.
+        bool Keeps(string name, string source, string? local, ImportVerdict withoutFacts = ImportVerdict.Dispute)
+        {
+            bool isSame = old is not null && !differences.Contains(name);
+            return !_basis.Takes(name, source, local ?? "", isSame, withoutFacts) && !isSame;
+        }
 
         static string[] Differs(bool differs, string what) => differs ? [what] : [];
     }
@@ -222,8 +272,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             RequireNotRemoved(ImportRecords.KindOf(item), item.Name);
         if (old is not null && difference is null)
             return ImportResult.Of(item, ImportOutcome.Same);
-        if (old is not null && !replace)
-            return ImportResult.Of(item, ImportOutcome.Differs, difference);
+        if (old is not null && !_basis.HasTaken)
+            return ImportResult.Of(item, ImportOutcome.Differs, difference) with { IsDisputed = _basis.HasDispute };
         IdentityRow row = write();
         if (!dryRun)
             call.Put(row);
@@ -234,7 +284,8 @@ internal sealed class ImportAttempt(IamCall call, bool dryRun, bool replace, boo
             _keys[row.Id] = row;
         else
             _named[(row.Kind, Arns.Fold(row.Name))] = row;
-        return ImportResult.Of(item, old is null ? ImportOutcome.Made : ImportOutcome.Replaced, difference);
+        return ImportResult.Of(item, old is null ? ImportOutcome.Made : ImportOutcome.Replaced, difference)
+            with { IsDisputed = _basis.HasDispute };
     }
 
     private IdentityRow New(IdentityType kind, string name)

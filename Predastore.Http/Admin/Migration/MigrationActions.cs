@@ -53,11 +53,17 @@ public static class MigrationActions
 
     public static readonly AdminContract<MigrationCutover, MigrationStatus> Cut = new(
         "move/cut", AdminEffect.Converges, MigrationJson.Default.MigrationCutover, MigrationJson.Default.MigrationStatus,
-        "Cut over: let clients write to this cluster. Stop all writes to the source first.")
+        "Cut over: take the last changes of users and settings, and let clients write here. Stop all writes to the source first.")
     {
-        Needs = ["admin:Migrate"],
+        Needs = ["admin:Migrate", "admin:ImportIAM", "admin:ImportBucketMetadata"],
         UnderLock = LockRule.Allowed,
-        Flags = [Remote, Buckets, new("--force", "Cut over without checking the source's listing and settings.")],
+        Flags =
+        [
+            Remote,
+            Buckets,
+            new("--keep-differences", "Keep the users and settings that cannot be compared with the source, or changed in both."),
+            new("--force", "Cut over without asking the source. Access that was taken away there stays open on this cluster."),
+        ],
         Examples = ["migrate cutover --remote old"],
     };
 
@@ -97,6 +103,16 @@ public static class MigrationActions
         Examples = ["migrate reclaim --bucket photos", "migrate reclaim --remote old --all --yes"],
     };
 
+    public static readonly AdminContract<MigrationChoice, MigrationStatus> Follow = new(
+        "move/follow", AdminEffect.Converges, MigrationJson.Default.MigrationChoice, MigrationJson.Default.MigrationStatus,
+        "Continue a migration that has paused because its source has changed, and delete here what the source lacks.")
+    {
+        Needs = ["admin:Migrate"],
+        UnderLock = LockRule.Allowed,
+        Flags = [Remote, new("--bucket NAME...", "Only these buckets. Default: all that are paused.", "buckets")],
+        Examples = ["migrate follow --remote old --bucket scratch"],
+    };
+
     public static readonly AdminContract<MigrationCancel, MigrationStatus> Cancel = new(
         "move/cancel", AdminEffect.Converges, MigrationJson.Default.MigrationCancel, MigrationJson.Default.MigrationStatus,
         "End the migration at once. Versions whose data has not been copied are removed from this cluster.")
@@ -133,7 +149,7 @@ public static class MigrationActions
         Examples = ["migrate report --remote old"],
     };
 
-    internal static AdminContract[] All => [Start, Status, Limit, Keys, Cut, Finish, Reclaim, Cancel, Slashes, Report];
+    internal static AdminContract[] All => [Start, Status, Limit, Keys, Cut, Finish, Reclaim, Follow, Cancel, Slashes, Report];
 
     private static AdminFlag Remote => new("--remote NAME", "The source, as registered with 'remote set'.") { IsRequired = true };
 

@@ -40,8 +40,13 @@ public sealed record MigrationKeys(string? Bucket = null, IReadOnlyList<string>?
 
 /// <summary>Selects the migrations to cut over.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>
-/// <param name="Force">True to cut over without checking the source's listing, versioning and Object Lock.</param>
-public sealed record MigrationCutover(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool Force = false);
+/// <param name="Force">True to cut over without checking the source's listing, users and settings.</param>
+public sealed record MigrationCutover(string? Remote = null, IReadOnlyList<string>? Buckets = null, bool Force = false)
+{
+    /// <summary>True to keep the users and settings that cannot be compared with the source, or changed in both stores.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepDifferences { get; init; }
+}
 
 /// <summary>Selects the migrations to finish.</summary>
 /// <param name="Buckets">Default: all buckets of the remote.</param>

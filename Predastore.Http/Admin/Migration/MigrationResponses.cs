@@ -137,6 +137,9 @@ public sealed record MigratedBucket(string Bucket, string Remote, string Phase)
     /// <summary>True if only failing versions, mismatches or kept keys keep the migration from finishing.</summary>
     public bool Stuck { get; init; }
 
+    /// <summary>True if the source is not the one that the migration began with. The error says how to continue.</summary>
+    public bool Paused { get; init; }
+
     /// <summary>The recent copy rate.</summary>
     public long BytesPerSecond { get; init; }
 

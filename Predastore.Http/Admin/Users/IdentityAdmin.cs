@@ -28,6 +28,9 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
     /// <summary>True if an import also creates the identities that were removed after an earlier import.</summary>
     internal bool RestoresRemoved { get; init; }
 
+    /// <summary>The source whose changes an import follows; null for an archive.</summary>
+    internal ImportOrigin? Origin { get; init; }
+
     /// <inheritdoc cref="IamCaller.StockPolicies"/>
     internal StockPolicySource? StockPolicies { get; init; }
 
@@ -89,7 +92,7 @@ public sealed class IdentityAdmin(Gate gate, string firstAccount)
         await _rows.RequireAccountAsync(account, cancel);
         var import = new IdentityImport(
             _api, CallerOf(admin, account) with { CopiesPolicies = true }, asked.DryRun, asked.Replace,
-            asked.Replace || RestoresRemoved);
+            asked.Replace || RestoresRemoved, Origin);
         var buckets = new BucketImport(gate, account, asked.DryRun, asked.Replace);
         await _api.RequireLevelAsync(cancel);
         List<ImportResult> results =

@@ -96,6 +96,9 @@ public sealed record ImportedBucket : ImportedItem
 
     /// <summary>Its policy; null for none.</summary>
     public string? Policy { get; init; }
+
+    /// <summary>The settings to remove from an existing bucket, by subresource, and <c>quota</c>.</summary>
+    internal IReadOnlyList<string> Removed { get; init; } = [];
 }
 
 /// <summary>The items to import.</summary>
@@ -130,6 +133,9 @@ public sealed record ImportResult(string Kind, string Name, ImportOutcome Outcom
     /// <summary>What is left to do or check: the admin actions of a policy, or an unconfirmed directory user.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Note { get; init; }
+
+    /// <summary>True if this store may lack a change of the source, such as a restriction.</summary>
+    internal bool IsDisputed { get; init; }
 
     /// <summary>The result for the given item.</summary>
     public static ImportResult Of(ImportedItem item, ImportOutcome outcome, string? reason = null)

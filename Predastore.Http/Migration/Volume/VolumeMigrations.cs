@@ -53,7 +53,7 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         }
 
         // MinIO's keys would get the permissions of the existing user, group or policy, and nobody watches this import.
-        if (!isResumed && (await ImportIdentitiesAsync(import, dryRun: true, cancel)).Find(
+        if (!isResumed && (await PlanIdentitiesAsync(import, cancel)).Find(
             one => one is { Outcome: ImportOutcome.Differs } or { Outcome: ImportOutcome.Same, Kind: not "policy" }) is { } taken)
             throw Refusal($"both this store and MinIO have a {taken.Kind} {taken.Name}", $"remove that {taken.Kind}");
     }
@@ -64,13 +64,19 @@ internal sealed class VolumeMigrations(Gate gate, string account)
         using ChangeScope change = BeginChange();
         await PutRemoteAsync(options.Kms, cancel);
         List<ImportResult> results = [.. import.Losses.Select(WithoutArchiveAdvice)];
-        results.AddRange(await ImportIdentitiesAsync(import, dryRun: false, cancel));
+
+        // MinIO may have run since an interrupted start. No client has used this store yet, so the drives decide.
+        var origin = new ImportOrigin(VolumeRemote.Name, SinceMs: 0);
+        results.AddRange(await new IdentityFollower(gate, account, origin, Caller) { AddsUsers = true, RestoresRemoved = true }
+            .RunAsync(import, exportWithRoot: null, cancel));
         results.AddRange(await CreateKmsKeyAsync(options.Kms, cancel));
         foreach ((int index, ImportedBucket bucket) in import.Items.OfType<ImportedBucket>().Index())
         {
-            if (await _records.BucketAsync(bucket.Name, cancel) is { Move.Phase: >= MigrationPhase.CutOver })
+            BucketRow? local = await _records.BucketAsync(bucket.Name, cancel);
+            ImportedBucket wanted = local is null ? bucket : bucket with { Removed = SettingsFollower.Surplus(local, bucket) };
+            results.AddRange(await CreateBucketAsync(wanted, cancel));
+            if (local is { Move.Phase: >= MigrationPhase.CutOver })
                 continue;
-            results.AddRange(await CreateBucketAsync(bucket, cancel));
             var start = new ChangeMove { Bucket = bucket.Name, Start = VolumeRemote.Name };
             start.BytesPerSecond = (ulong)options.BytesPerSecond;
             await _records.ChangeAsync(start, "StartMove", cancel);
@@ -163,9 +169,9 @@ internal sealed class VolumeMigrations(Gate gate, string account)
     }
 
     // An administrator removes an identity of the same name precisely to let that of the volume in.
-    private Task<List<ImportResult>> ImportIdentitiesAsync(MinioImport import, bool dryRun, CancellationToken cancel)
+    private Task<List<ImportResult>> PlanIdentitiesAsync(MinioImport import, CancellationToken cancel)
         => new IdentityAdmin(gate, account) { RestoresRemoved = true }.ImportAllAsync(
-            new() { Items = [.. import.Items.Where(item => item is not ImportedBucket)], DryRun = dryRun }, Caller, cancel);
+            new() { Items = [.. import.Items.Where(item => item is not ImportedBucket)], DryRun = true }, Caller, cancel);
 
     private async Task<List<ImportResult>> CreateBucketAsync(ImportedBucket bucket, CancellationToken cancel)
     {

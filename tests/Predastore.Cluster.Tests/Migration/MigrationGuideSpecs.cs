@@ -59,8 +59,7 @@ public sealed partial class MigrationGuideSpecs(ITestOutputHelper output)
         }
 
         Assert.Contains("not being migrated: scratch.", Said("migrate cutover"), StringComparison.Ordinal);
-        Assert.Contains(
-            "keys work on this cluster, but not in the source: gone.", Said("migrate cutover"), StringComparison.Ordinal);
+        Assert.Contains("The user gone: It was removed", Said("migrate cutover"), StringComparison.Ordinal);
         Assert.Matches("secrets/of a client, version null: .*SSE-C", Said("--wait"));
         Assert.Matches("were skipped \\(1\\):\n  secrets/of a client", Said("migrate report"));
         Assert.Matches("secrets/sealed, version null: .*KMS key arn:aws:kms:old-key", Said("migrate report"));

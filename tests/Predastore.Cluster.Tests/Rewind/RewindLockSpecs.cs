@@ -51,7 +51,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         events/test events/resend events/resume events/skip events/remove {"name": "hook"}
         remote/accept {"name": "other", "buckets": ["*"], "deletes": true}
         remote/set {"name": "other", "address": "SELF", "keyId": "unknown", "secret": "unknown-secret"}
-        move/start move/cut move/finish move/cancel {"remote": "other", "buckets": ["photos"]}
+        move/start move/cut move/finish move/follow move/cancel {"remote": "other", "buckets": ["photos"]}
         move/limit {"remote": "other", "bytesPerSecond": 1}
         move/slashes {"bucket": "photos", "drop": true}
         replication/pause replication/resume replication/resend replication/verify replication/remove {"bucket": "photos"}

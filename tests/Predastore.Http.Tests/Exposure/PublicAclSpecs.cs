@@ -6,6 +6,7 @@ using Predastore.Http.Admin.Users;
 using Predastore.Http.Migration;
 using Predastore.Http.Minio;
 using Predastore.Http.Tests.Forms;
+using Predastore.Http.Tests.Migration;
 using Predastore.Http.Tests.Minio;
 using Predastore.Http.Tests.Remotes;
 using Predastore.Http.Tests.Wire;
@@ -100,8 +101,9 @@ public sealed class PublicAclSpecs : ExposureDoor
         var start = new MigrationStart("old") { Buckets = ["photos"], NoUsers = true };
         using (ChangeScope.Begin(_ => new AuditRow()))
         {
-            MigrationStarted started = await new MigrationStarter(Door.Gate, start, WireDoor.Main.Account.Id, source.Client)
-                .RunAsync(new AdminCaller("admin", "", ""), default);
+            MigrationNode node = MigrationAdmins.NodeOf(Door.Gate);
+            var starter = new MigrationStarter(Door.Gate, node, start, WireDoor.Main.Account.Id, source.Client);
+            MigrationStarted started = await starter.RunAsync(new AdminCaller("admin", "", ""), default);
             Assert.Equal(["photos"], started.Started);
             Assert.Equal(ignores, started.Imported[0].IgnoresPublicAcls);
         }

@@ -10,8 +10,8 @@ namespace Predastore.Http.Tests.Migration;
 internal static class MigrationAdmins
 {
     public static IEnumerable<AdminAction> Of(Gate gate, string account)
-    {
-        var service = new MigrationService(gate.Store, row => RemoteStore.Open(row, gate.Masters, gate.Time), gate.Time);
-        return new MigrationAdmin(gate, account, new MigrationNode(service, () => true)).Actions();
-    }
+        => new MigrationAdmin(gate, account, NodeOf(gate)).Actions();
+
+    public static MigrationNode NodeOf(Gate gate)
+        => new(new MigrationService(gate.Store, row => RemoteStore.Open(row, gate.Masters, gate.Time), gate.Time), () => true);
 }

@@ -67,7 +67,7 @@ public sealed class RemoteOptionSpecs : DoorSpecs
             {
                 // Otherwise a migration would report these settings as lost, and go on.
                 RemoteStoreException error = await Assert.ThrowsAsync<RemoteStoreException>(
-                    () => new SourceSettings(store.Connection).SettingsAsync(bucket, Assert.Fail, default));
+                    () => new SourceSettings(store.Connection).SettingsAsync(bucket, isMinio: false, default));
                 Assert.Contains("which has expired: ", error.Message, StringComparison.Ordinal);
                 Assert.DoesNotContain(first.SessionToken!, error.Message, StringComparison.Ordinal);
             }

@@ -36,6 +36,7 @@ internal static class MigrationCommands
                 .WithAlias("cut"),
             MigrationFinishCommand.Create(context),
             Reclaim(context),
+            Follow(context),
             context.Verb(MigrationActions.Cancel, Show, verb => verb with { Timeout = ChangeTimeout }),
             context.Verb(MigrationActions.Report, (_, all) => MigrationLines.Report(context, all)),
             Slashes(context),
@@ -63,6 +64,30 @@ internal static class MigrationCommands
                 }
 
                 return await calls.RunAsync(MigrationActions.Reclaim, request, ChangeTimeout);
+            },
+            Show = (_, status) => MigrationLines.Status(context, status),
+        }.Create(context);
+    }
+
+    private static Command Follow(CommandContext context)
+    {
+        Option<bool> yes = CommonOptions.Yes();
+        return new AdminVerb<MigrationChoice, MigrationStatus>(MigrationActions.Follow)
+        {
+            Options = [yes],
+
+            // The request names the buckets of the question, so that the consent covers none that pauses meanwhile.
+            Run = async (calls, flags, request) =>
+            {
+                MigrationStatus status = await calls.RunAsync(MigrationActions.Status, request, ChangeTimeout);
+                if (status.Buckets.Where(one => one.Paused).ToArray() is [_, ..] paused)
+                {
+                    await new Questions(context.In, context.Error)
+                        .ConfirmAsync(MigrationLines.ConsequenceOfFollowing(paused), flags.GetValue(yes), calls.Cancel);
+                    request = request with { Buckets = [.. paused.Select(one => one.Bucket)] };
+                }
+
+                return await calls.RunAsync(MigrationActions.Follow, request, ChangeTimeout);
             },
             Show = (_, status) => MigrationLines.Status(context, status),
         }.Create(context);

@@ -73,6 +73,8 @@ internal static class MigrationFinishCommand
                 return null;
             if (open.FirstOrDefault(bucket => bucket.Phase == MigrationPhases.Cancelled) is { } cancelled)
                 return $"the migration of {cancelled.Bucket} was cancelled";
+            if (open.FirstOrDefault(bucket => bucket.Paused) is { } paused)
+                return $"the migration of {paused.Bucket} cannot finish. {paused.Error?.TrimEnd('.')}";
             if (open.All(bucket => bucket.Stuck))
                 return WhyStuck(open);
             if (open.All(bucket => bucket.Stuck || bucket.Reclaim is { Stopped: true }))

@@ -56,7 +56,8 @@ internal static class MigrationLines
         {
             string more = one is { Listed: false, Ended: null } ? "+" : "";
             Tables.Row(
-                table, one.Bucket, one.Remote, one.Phase, $"{one.Versions - one.VersionsLeft:N0} of {one.Versions:N0}{more}",
+                table, one.Bucket, one.Remote, one.Paused ? "paused" : one.Phase,
+                $"{one.Versions - one.VersionsLeft:N0} of {one.Versions:N0}{more}",
                 $"{StatusTable.Bytes(one.Bytes - one.BytesLeft)} of {StatusTable.Bytes(one.Bytes)}{more}",
                 $"{one.DeleteMarkers:N0}", $"{one.Failing:N0}", $"{one.Notes:N0}", one.Reclaim is null ? "open" : "closed");
         }
@@ -85,6 +86,13 @@ internal static class MigrationLines
             + "this cluster lack the objects that were still in MinIO."
             + string.Concat(plan.Warnings.Except([MigrationReclaim.DryRunNotice]).Select(warning => $" {warning}"));
     }
+
+    /// <summary>What an administrator agrees to with <c>follow</c>.</summary>
+    public static string ConsequenceOfFollowing(MigratedBucket[] paused)
+        => $"This deletes up to {Plural.Count(paused.Sum(one => one.Versions - one.VersionsLeft), "copied version")} that the "
+            + $"source no longer has, from these buckets: {string.Join(", ", paused.Select(one => one.Bucket))}. This cluster "
+            + "may have their only copy. Rewind keeps them only for its window, and only where it is on. The cutover "
+            + "then also removes the migrated users and settings that the source lacks.";
 
     /// <summary>What is left, and what comes next.</summary>
     public static string Progress(MigrationStatus status)
@@ -159,6 +167,8 @@ internal static class MigrationLines
 
     private static string NextStep(MigratedBucket[] open, MigrationStatus status)
     {
+        if (open.Any(one => one.Paused))
+            return "A paused migration can neither cut over nor finish.";
         if (open.Any(one => one.Phase == MigrationPhases.Copying))
             return "Next: stop all writes to the source, and run 's3d admin migrate cutover'.";
         if (open.Any(one => one.Reclaim is { Stopped: true }))
