@@ -20,7 +20,7 @@ public sealed class CoverageSpecs
         ("replica/ storage/replace storage/renew storage/remove node/add",
             "They do by hand what the lost disk, the drain and the change of hosts let the cluster do."),
         ("backup/accept backup/resume recovery/accept-clock", "They end holds that need a schedule or a wrong clock; see Holds."),
-        ("move/cancel move/slashes rewind/cancel remote/remove remote/revoke replication/remove replication/share site/leave",
+        ("move/slashes rewind/cancel remote/remove remote/revoke replication/remove replication/share site/leave",
             "They end or redefine a transfer, whose result the model could then not predict."),
     ];
 

@@ -18,7 +18,7 @@ internal static class Ending
         await GrowthSteps.FinishUpgradeAsync(run);
         await run.Gateway.HealAsync();
         await run.QuiesceAsync();
-        await PeerSteps.FinishMigrationsAsync(run);
+        await MigrationSteps.FinishMigrationsAsync(run);
         await TakeoverSteps.FinishAsync(run);
         await run.VerifyAsync();
         await PeerSteps.CompareAsync(run);

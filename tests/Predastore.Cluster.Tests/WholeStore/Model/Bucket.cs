@@ -63,6 +63,9 @@ internal sealed record Bucket(string Name)
 
     public bool IsMigrating => Source != Source.None;
 
+    /// <summary>True once its migration has all data, which rewind can then bring back.</summary>
+    public bool IsCopied { get; set; }
+
     /// <summary>The bucket as MinIO left it.</summary>
     public Bucket? InMinio { get; init; }
 

@@ -34,7 +34,8 @@ internal sealed class StoreModel
         return name;
     }
 
-    public List<Bucket> Snapshot() => [.. Buckets.Where(bucket => !bucket.IsMigrating).Select(bucket => bucket with { })];
+    public List<Bucket> Snapshot()
+        => [.. Buckets.Where(bucket => !bucket.IsMigrating || bucket.IsCopied).Select(bucket => bucket with { })];
 
     /// <summary>Removes a bucket from all moments so far.</summary>
     public void Forget(string bucket) => Moments.ForEach(moment => moment.Buckets.RemoveAll(one => one.Name == bucket));

@@ -28,7 +28,7 @@ internal static class BackupSteps
 
     public static async Task<bool> BackUpAsync(Run run)
     {
-        await PeerSteps.FinishMigrationsAsync(run);
+        await MigrationSteps.FinishMigrationsAsync(run);
         await run.Gateway.CommandAsync("admin", "backup", "--repository", run.Site.Repository);
         run.Model.Backup = run.Model.Snapshot();
         if (run.Random.Chance(50))

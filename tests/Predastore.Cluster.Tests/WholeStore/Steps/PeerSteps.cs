@@ -6,7 +6,7 @@ using Predastore.Cluster.Tests.WholeStore.Servers;
 
 namespace Predastore.Cluster.Tests.WholeStore.Steps;
 
-/// <summary>Steps with the second store: a standby site, a replication target, or the source of a migration.</summary>
+/// <summary>Steps with a second store that is a standby site or a replication target.</summary>
 internal static class PeerSteps
 {
     public static readonly Operation[] All =
@@ -31,10 +31,6 @@ internal static class PeerSteps
         {
             Fits = one => one.Peer == PeerRole.ReplicationTarget,
         },
-        new("migration", 2, MigrateAsync, "move/start move/cut move/finish move/limit")
-        {
-            Seconds = 8, Percent = 100, Fits = one => one.Peer == PeerRole.MigrationSource,
-        },
     ];
 
     public static async Task ConnectAsync(Run run)
@@ -42,7 +38,7 @@ internal static class PeerSteps
         if (run.Peer is not { } peer)
             return;
         PeerRole role = run.Deployment.Peer;
-        string trust = run.Machines.CaFile is { } file ? $"--ca {file}" : "--plain-http";
+        string trust = TrustOf(run);
         string secret = run.Machines.Hosts.PathOf("peer.secret");
         string account = (string)(await run.Gateway.ReadAdminAsync("usage/list"))["buckets"]![0]!["account"]!;
         JsonNode? issued = role == PeerRole.MigrationSource ? null : JsonNode.Parse(
@@ -67,6 +63,11 @@ internal static class PeerSteps
             + "<Priority>1</Priority><Filter></Filter><DeleteMarkerReplication><Status>Enabled</Status></DeleteMarkerReplication>"
             + "<Destination><Bucket>arn:aws:s3:::peer/copy</Bucket></Destination></Rule></ReplicationConfiguration>"));
     }
+
+    /// <summary>Gives the source of a migration its access key, or one that it does not know.</summary>
+    public static Task SetRemoteAsync(Run run, bool isUsable) => run.Gateway.AdminAsync(
+        $"remote set --name peer --address {run.Peer!.Site.Url(run.Peer.Site.Hosts[0])} {TrustOf(run)} --skip-test "
+        + $"--secret-file {run.Machines.Hosts.PathOf("peer.secret")} --key-id {(isUsable ? Caller.Root.KeyId : "nobody")}");
 
     public static async Task<Gateway> HealthyAsync(Run run)
     {
@@ -99,14 +100,7 @@ internal static class PeerSteps
         return true;
     }
 
-    public static async Task FinishMigrationsAsync(Run run)
-    {
-        foreach (Bucket bucket in run.Model.Buckets.Where(one => one.Source == Source.Peer))
-        {
-            await run.Gateway.AdminAsync($"migrate finish --remote peer --bucket {bucket.Name} --wait --timeout 50");
-            bucket.Source = Source.None;
-        }
-    }
+    private static string TrustOf(Run run) => run.Machines.CaFile is { } file ? $"--ca {file}" : "--plain-http";
 
     private static async Task<bool> OutageAsync(Run run)
     {
@@ -171,38 +165,4 @@ internal static class PeerSteps
 
     private static Task<bool> SteerAsync(Run run)
         => run.Gateway.OfferAsync($"replication {run.Random.Of("pause", "resume", "resend", "verify")} --bucket source");
-
-    // The bucket joins the model at the cutover, while its data may still be at the source.
-    private static async Task<bool> MigrateAsync(Run run)
-    {
-        if (run.Model.Buckets.Count >= BucketSteps.BucketsMax || run.Model.Buckets.Exists(one => one.Source == Source.Peer))
-        {
-            await FinishMigrationsAsync(run);
-            return false;
-        }
-
-        (Gateway source, Random random, string name) = (run.Peer!, run.Random, run.Model.NewName("migrated"));
-        await source.MustAsync(new Request("PUT", name));
-        if (random.Chance(60))
-            await source.MustAsync(BucketSteps.VersioningOf(new Bucket(name) { Versioning = Versioning.Enabled }));
-        async Task WriteAsync()
-        {
-            for (int count = random.Of(2, 12); count > 0; count--)
-            {
-                byte[] body = random.Body();
-                var put = new Request("PUT", name, random.Key()) { Body = body };
-                await source.MustAsync(
-                    random.Chance(20) ? new("DELETE", name, put.Key) : put.With(ObjectVersion.NameHeader, run.Model.Add(body)));
-            }
-        }
-
-        await WriteAsync();
-        await run.Gateway.AdminAsync($"migrate start --remote peer --bucket {name} --no-users");
-        await run.Gateway.AdminAsync($"migrate limit --remote peer --bytes-per-second {random.Of("1MB", "none")}");
-        await WriteAsync();
-        await run.Gateway.AdminAsync($"migrate cutover --remote peer --bucket {name}");
-        Bucket bucket = await new Observer(source, run.Model).BucketAsync(name) with { Source = Source.Peer };
-        run.Model.Buckets.Add(bucket);
-        return true;
-    }
 }
