@@ -44,6 +44,15 @@ public sealed class BackupRows(SnapshotFile snapshot)
     public long CountRemote() => snapshot.Values([KeySchema.BucketTable], BucketRow.Parser).Any(bucket => bucket.Move is not null)
         ? snapshot.Values([KeySchema.VersionTable], VersionRow.Parser).LongCount(row => row.Remote is not null) : 0;
 
+    /// <summary>The buckets that may have keys which only the source of their migration knows. A backup lacks those.</summary>
+    public List<string> UnlistedBuckets() =>
+    [
+        .. Table(KeySchema.MigrationTable, MigrationRow.Parser)
+            .Where(row => row is { Move.Phase: MigrationPhase.Copying, Scans: 0 }
+                or { Move.Phase: MigrationPhase.CutOver, Reconciled: false })
+            .Select(row => row.Bucket),
+    ];
+
     /// <summary>All data that somebody can still read, in the order in which a backup holds it.</summary>
     public IEnumerable<BackupItem> Items()
     {

@@ -57,7 +57,10 @@ internal static class RestoreVerbs
             {
                 CreatesBucket = flags.GetValue(create),
             };
-            return await restorer.RunAsync(repository, await repository.FindAsync(flags.GetValue(at), cancel), cancel);
+            SnapshotManifest manifest = await repository.FindAsync(flags.GetValue(at), cancel);
+            ExitCode result = await restorer.RunAsync(repository, manifest, cancel);
+            return flags.GetValue(key) is not null || !manifest.Unlisted.Contains(source) ? result : throw new StartupException(
+                $"snapshot {manifest.Number} lacks {SnapshotManifest.UnlistedText([source])}; try a later --at", ExitCode.Failed);
         }, cancel));
         return command;
     }

@@ -1,4 +1,5 @@
 using Predastore.Actors.Backups;
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Config;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
@@ -99,6 +100,12 @@ internal sealed class RestoreReport(TextWriter output, RestoreTarget target, Res
         if (target.Node == input.Founder)
             output.WriteLine($"{target.MetadataDirectory} is now the metadata directory of node {target.Node}.");
         PrintNext();
+        if (count == 0 && input is { IsCurrent: false, OnlyFills: false } && rows.UnlistedBuckets() is [_, ..] unlisted)
+        {
+            throw new StartupException($"the backup lacks {SnapshotManifest.UnlistedText(unlisted)}; let the migration continue "
+                + "from its source, or run 's3d recover' with a later backup", ExitCode.Failed);
+        }
+
         return count == 0 ? ExitCode.Ok : throw new StartupException(
             $"{Plural.Count(count, "object version")}, listed above, could not be recovered; start the cluster without them, "
             + "or run 's3d recover' with another backup or more disks", ExitCode.Failed);

@@ -97,7 +97,7 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
     }
 
     private sealed class RepositorySnapshot(OpenSnapshot snapshot, IRepositoryFiles files, CommandContext context)
-        : RestoreSource(Summarize(snapshot.Manifest), files)
+        : RestoreSource(BackupNote.Of(snapshot.Manifest), files)
     {
         private const int WarningsMax = 20;
 
@@ -116,11 +116,6 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
             var progress = new Progress(context.Out, context.Time);
             return snapshot.Data(Warn, done => progress.Tell(done, snapshot.Manifest.DataBytes), cancel);
         }
-
-        private static BackupNote Summarize(SnapshotManifest manifest) => new(
-            1, manifest.Cluster, manifest.ClusterId, manifest.Began, manifest.Rows, manifest.FeatureLevel, manifest.Version,
-            manifest.MasterKeys, new Volumes(0, []),
-            new Volumes(manifest.DataBytes, []), manifest.Unreadable, manifest.Remote);
 
         private void Warn(string damage)
         {

@@ -53,6 +53,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             Rows = snapshot.Rows,
             Tables = _tables,
             Remote = rows.CountRemote(),
+            Unlisted = { rows.UnlistedBuckets() },
             MasterKeys = { rows.MasterKeys().Prepend(key.MasterKey).Distinct() },
         };
         await CopyDataAsync(parent, rows, manifest, cancel).ConfigureAwait(false);

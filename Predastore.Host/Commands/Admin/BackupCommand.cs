@@ -49,7 +49,7 @@ internal static class BackupCommand
             }.RunAsync(token), cancel);
             context.Out.WriteLine($"Snapshot {note.Number} in {files.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: "
                 + $"{note.Rows} metadata records and {StatusTable.Bytes(note.DataBytes)} of data. This run wrote {StatusTable.Bytes(note.WrittenBytes)}.");
-            return End(context, note.MasterKeys, note.Remote, note.Unreadable);
+            return End(context, BackupNote.Of(note));
         }
 
         async Task<ExitCode> CopyAsync(string name, ParseResult result, CancellationToken cancel)
@@ -59,17 +59,24 @@ internal static class BackupCommand
                 .WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
             string data = note.Data is null ? "no" : $"{note.Data.Bytes / (double)(1 << 20):0.#} MiB of";
             context.Out.WriteLine($"{place.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: {note.Rows} metadata records and {data} data.");
-            return End(context, note.MasterKeys, note.Remote, note.Unreadable);
+            return End(context, note);
         }
     }
 
-    private static ExitCode End(CommandContext context, IEnumerable<string> keys, long remote, long unreadable)
+    private static ExitCode End(CommandContext context, BackupNote note)
     {
+        (IEnumerable<string> keys, long remote, long unreadable) = (note.MasterKeys, note.Remote, note.Unreadable);
         context.Out.WriteLine($"A restore needs the master key {string.Join(" and ", keys)}, which is not in the backup. Keep a copy of the key elsewhere.");
         if (remote > 0)
         {
             context.Out.WriteLine($"The backup is incomplete. It lacks the data of {Plural.Count(remote, "version")} still in the "
                 + "migration source. Keep the source until a later backup has them, and back up again after a reclaim.");
+        }
+
+        if (note.Unlisted is { } unlisted)
+        {
+            context.Out.WriteLine($"The backup is incomplete. It lacks {SnapshotManifest.UnlistedText(unlisted)}. "
+                + "Keep the source until a later backup has them.");
         }
 
         return unreadable == 0 ? ExitCode.Ok

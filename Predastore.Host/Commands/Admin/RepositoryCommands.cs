@@ -96,6 +96,8 @@ internal static class RepositoryCommands
                 missing.Add($"{one.Unreadable} lost");
             if (one.Remote > 0)
                 missing.Add($"{one.Remote} not migrated");
+            if (one.UnlistedBuckets > 0)
+                missing.Add($"{Plural.Count(one.UnlistedBuckets, "bucket")} not listed");
             Tables.Row(
                 table, $"{one.Number}", $"{one.Began:yyyy-MM-dd HH:mm:ss}", $"{one.Rows:N0}", StatusTable.Bytes(one.DataBytes),
                 StatusTable.Bytes(one.WrittenBytes), string.Join(", ", missing), string.Join(' ', one.MasterKeys));
@@ -259,6 +261,10 @@ internal static class RepositoryCommands
         LostData missing = await TrialRestore.RunAsync(tables, data, masters, cancel);
         long lost = RestoreReport.List(output, missing.Versions(tables))
             + RestoreReport.ListHistory(output, missing.History(tables));
+
+        // The manifests of older versions do not name these.
+        if (snapshot.Manifest.Unlisted.Count == 0)
+            snapshot.Manifest.Unlisted.AddRange(tables.UnlistedBuckets());
         output.WriteLine($"The master key decrypts the metadata and the data of snapshot {snapshot.Manifest.Number}.");
         return lost;
     }
@@ -271,14 +277,17 @@ internal sealed record SnapshotSummary(
     long Number, string Name, string Cluster, DateTimeOffset Began, DateTimeOffset Ended, ulong Rows, long DataBytes,
     long WrittenBytes, long Unreadable, long Remote, IReadOnlyList<string> MasterKeys)
 {
-    public bool Complete => Unreadable == 0 && Remote == 0;
+    public bool Complete => Unreadable == 0 && Remote == 0 && UnlistedBuckets == 0;
+
+    public int UnlistedBuckets { get; init; }
 
     public bool Pinned { get; init; }
 
     public static SnapshotSummary Of(SnapshotManifest manifest) => new(
         manifest.Number, manifest.Name, manifest.Cluster, manifest.Began,
         DateTimeOffset.FromUnixTimeMilliseconds(manifest.EndedMs), manifest.Rows, manifest.DataBytes, manifest.WrittenBytes,
-        manifest.Unreadable, manifest.Remote, manifest.MasterKeys);
+        manifest.Unreadable, manifest.Remote, manifest.MasterKeys)
+    { UnlistedBuckets = manifest.Unlisted.Count };
 }
 
 /// <summary>The JSON form of <see cref="SnapshotSummary"/>, made without reflection.</summary>

@@ -25,6 +25,18 @@ internal sealed record BackupNote(
     public const string FileName = "backup.json";
     public const string MetadataName = "metadata", DataName = "data";
 
+    /// <summary>Buckets whose migration had not listed all keys of its source; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Unlisted { get; init; }
+
+    /// <summary>Describes a snapshot of a repository in the same terms.</summary>
+    public static BackupNote Of(SnapshotManifest manifest) => new(
+        1, manifest.Cluster, manifest.ClusterId, manifest.Began, manifest.Rows, manifest.FeatureLevel, manifest.Version,
+        manifest.MasterKeys, new Volumes(0, []), new Volumes(manifest.DataBytes, []), manifest.Unreadable, manifest.Remote)
+    {
+        Unlisted = manifest.Unlisted.Count > 0 ? manifest.Unlisted : null,
+    };
+
     /// <exception cref="StartupException">It cannot be read.</exception>
     public static async Task<BackupNote> ReadAsync(IRepositoryFiles place, CancellationToken cancel)
     {

@@ -53,7 +53,10 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
         ClusterStatus status = cluster.Status!;
         var note = new BackupNote(1, status.Cluster, status.ClusterId ?? "", moment.Began, snapshot.Rows, status.FeatureLevel ?? 1, status.Version,
             [.. (status.MasterKeys?.Keys ?? []).Where(key => MasterKeyStates.IsNeeded(key.State)).Select(key => key.Id)],
-            metadata, data, _unreadable, rows.CountRemote());
+            metadata, data, _unreadable, rows.CountRemote())
+        {
+            Unlisted = rows.UnlistedBuckets() is [_, ..] unlisted ? unlisted : null,
+        };
         await place.WriteAsync(BackupNote.FileName, JsonSerializer.SerializeToUtf8Bytes(note, BackupJson.Default.BackupNote), cancel);
         return note;
     }

@@ -47,11 +47,11 @@ internal sealed partial class ScheduledBackup(
     private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
         or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException;
 
-    private static string? WhyIncomplete(SnapshotManifest manifest, MigrationSummary migrations) => manifest switch
+    private static string? WhyIncomplete(SnapshotManifest manifest) => manifest switch
     {
         { Unreadable: > 0 } => $"snapshot {manifest.Number} lacks {manifest.MissingData}; run 's3d admin fsck'",
-        { Remote: > 0 } => $"snapshot {manifest.Number} lacks {manifest.MissingData}; keep the source until a later one has them",
-        _ when migrations.IsListing => $"snapshot {manifest.Number} lacks the objects that a migration has not listed yet",
+        { IsComplete: false }
+            => $"snapshot {manifest.Number} lacks {manifest.MissingData}; keep the source until a later one has them",
         _ => null,
     };
 
@@ -146,7 +146,7 @@ internal sealed partial class ScheduledBackup(
         string written = StatusTable.Bytes(manifest.WrittenBytes);
         LogDone(log, manifest.Number, table.Repository, written);
         round.Progress = new($"snapshot {manifest.Number} is finished");
-        round.Fault = WhyIncomplete(manifest, migrations);
+        round.Fault = WhyIncomplete(manifest);
         state = state with
         {
             Last = manifest.Began,

@@ -107,6 +107,26 @@ public sealed class RepositoryBackupSpecs
     }
 
     [Theory]
+    [InlineData(MigrationPhase.Copying, 0, false, false)]
+    [InlineData(MigrationPhase.Copying, 1, false, true)]
+    [InlineData(MigrationPhase.CutOver, 1, false, false)]
+    [InlineData(MigrationPhase.CutOver, 1, true, true)]
+    [InlineData(MigrationPhase.Done, 0, false, true)]
+    public async Task Snapshot_should_be_incomplete_while_a_migration_lists_its_source(
+        MigrationPhase phase, uint scans, bool isReconciled, bool isComplete)
+    {
+        Cluster.Put(2).PutRow(
+            KeySchema.OfBucket(KeySchema.MigrationTable, 1),
+            new MigrationRow { Bucket = "b", Move = new() { Phase = phase }, Scans = scans, Reconciled = isReconciled });
+        await _bench.BackUpAsync();
+
+        SnapshotManifest stored = await (await _bench.OpenAsync()).FindAsync(null, default);
+
+        Assert.Equal(isComplete, stored.IsComplete);
+        Assert.Equal(isComplete ? "" : "the objects of bucket b that a migration had not listed yet", stored.MissingData);
+    }
+
+    [Theory]
     [InlineData("packs/")]
     [InlineData("tables/")]
     [InlineData("snapshots/")]
