@@ -417,4 +417,7 @@ public static class Feature
 
     /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
     public const uint ReplicaTroubles = 7;
+
+    /// <summary>A backup records the sizes of the packs that it refers to.</summary>
+    public const uint PackSizes = 7;
 }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Google.Protobuf;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
+using Predastore.Shards;
 using Predastore.Shards.Protocol;
 
 namespace Predastore.Actors.Backups.Repositories;
@@ -129,8 +130,16 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
     {
         long total = rows.StoredBytes();
         var packs = new PackWriter(_files, _name, backup.Sizes.PackBytes);
-        var known = new KnownPieces(
-            _files, parent, number, await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false), cancel);
+        List<StoredFile> listing = await _repository.ListAsync(RepositoryNames.Packs, cancel).ConfigureAwait(false);
+        var reused = new ReusedPacks(_repository, listing)
+        {
+            KnownSizes = parent is null
+                ? new Dictionary<string, long>() : await _repository.PackSizesAsync(parent.Name, cancel).ConfigureAwait(false),
+            Turns = (parent?.BeganMs ?? manifest.BeganMs, manifest.BeganMs),
+            ReadsAll = backup.CopiesAll || listing.Sum(file => file.Bytes) <= backup.Sizes.PackBytes
+                || await HasFailedSinceAsync(parent, cancel).ConfigureAwait(false),
+        };
+        var known = new KnownPieces(_files, parent, number, listing, reused, cancel);
         await using (known.ConfigureAwait(false))
         {
             var copy = new DataPacker(backup.Source, known, packs, done => backup.OnProgress(done, total));
@@ -138,9 +147,30 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             await AddLayerAsync(_tables.Locations, "places", RowsKey.Public, locations, cancel).ConfigureAwait(false);
             manifest.DataBytes = copy.DataBytes;
             (manifest.Unreadable, manifest.GivenUp) = (copy.Unreadable, copy.GivenUp);
-            manifest.WrittenBytes = packs.WrittenBytes;
+            manifest.WrittenBytes = packs.Written.Values.Sum();
+        }
+
+        if (manifest.FeatureLevel >= Feature.PackSizes)
+        {
+            var sizes = new PackSizes { Files = { reused.Sizes, packs.Written } };
+            await _files.WriteAsync(RepositoryNames.Sizes + _name, ManifestFormat.Write(sizes), cancel).ConfigureAwait(false);
+        }
+
+        // After another run has finished, a prune may have deleted the packs.
+        if (parent is not null && reused.Damaged.Count > 0 && !await IsOvertakenAsync(cancel).ConfigureAwait(false))
+        {
+            await new VerificationRecords(_repository).AddFailureAsync(parent.Name, backup.Time.GetUtcNow(), cancel)
+                .ConfigureAwait(false);
+            backup.OnDamage($"{_files.Name} has {Plural.Count(reused.Damaged.Count, "missing or damaged file")}, such as "
+                + $"{RepositoryNames.Packs}{reused.Damaged.First()}. The new snapshot does without the damaged parts, but older "
+                + "ones need them; check the storage of the repository, and run 's3d admin backup verify'");
         }
     }
+
+    // Damage seldom comes alone, and a verification does not record which packs it has found damaged.
+    private async Task<bool> HasFailedSinceAsync(SnapshotManifest? parent, CancellationToken cancel)
+        => parent is not null && (await new VerificationRecords(_repository).ReadAsync(cancel).ConfigureAwait(false)).Values
+            .Any(last => last.Result == Verification.Failed && last.Time.ToUnixTimeSeconds() >= parent.BeganMs / 1000);
 
     private async Task AddLayerAsync(
         IList<Layer> layers, string kind, RowsKey key, IAsyncEnumerable<TableRow> rows, CancellationToken cancel)

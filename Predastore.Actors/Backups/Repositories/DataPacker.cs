@@ -35,7 +35,7 @@ internal sealed class DataPacker(IBackupSource source, KnownPieces known, PackWr
             {
                 for (int piece = 0; piece < item.Pieces; piece++)
                 {
-                    PackSlot? slot = await known.FindAsync(item, piece).ConfigureAwait(false);
+                    PackSlot? slot = await known.FindAsync(item, piece, ending.Token).ConfigureAwait(false);
                     Task<byte[]?>? fetch = slot is null ? source.FetchAsync(item, piece, ending.Token) : null;
                     _pending.Enqueue(new PendingPiece(item, piece, slot, fetch));
                     if (fetch is not null)

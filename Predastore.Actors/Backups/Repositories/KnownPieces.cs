@@ -9,16 +9,17 @@ namespace Predastore.Actors.Backups.Repositories;
 /// </summary>
 internal sealed class KnownPieces : IAsyncDisposable
 {
-    private readonly HashSet<string> _packs;
+    private readonly ReusedPacks _packs;
     private readonly RowCursor _locations;
     private readonly RowCursor[] _interruptedRuns;
     private (BackupItem? Item, DataLocation? Location) _last;
 
     public KnownPieces(
-        IRepositoryFiles files, SnapshotManifest? parent, long number, List<StoredFile> packs, CancellationToken cancel)
+        IRepositoryFiles files, SnapshotManifest? parent, long number, List<StoredFile> packs, ReusedPacks reused,
+        CancellationToken cancel)
     {
         StoredFile[] finished = [.. packs.Where(file => RepositoryNames.PackOf(file.Name) is not null)];
-        _packs = [.. finished.Select(file => RepositoryNames.PackOf(file.Name)!)];
+        _packs = reused;
         _locations = new RowCursor(Table.LocationsOf(files, parent?.Tables).ScanAsync(default, cancel), cancel);
         _interruptedRuns =
         [
@@ -41,7 +42,7 @@ internal sealed class KnownPieces : IAsyncDisposable
         return found is null ? null : new PackSlot(found.Pack, found.Slot + piece - found.Piece);
     }
 
-    public async ValueTask<PackSlot?> FindAsync(BackupItem item, int piece)
+    public async ValueTask<PackSlot?> FindAsync(BackupItem item, int piece, CancellationToken cancel)
     {
         if (!ReferenceEquals(item, _last.Item))
         {
@@ -49,14 +50,15 @@ internal sealed class KnownPieces : IAsyncDisposable
             _last = (item, row is { } found ? ManifestFormat.ReadLocation(found.Value.Span) : null);
         }
 
-        // If an operator has deleted a damaged pack, its pieces are copied again.
-        if (SlotOf(_last.Location, item, piece) is { } slot && _packs.Contains(slot.Pack))
+        if (SlotOf(_last.Location, item, piece) is { } slot && await _packs.HasAsync(slot, cancel).ConfigureAwait(false))
             return slot;
         foreach (RowCursor run in _interruptedRuns)
         {
             if (await run.SeekAsync(PackIndex.KeyOf(item, piece)).ConfigureAwait(false) is { } row
-                && PackExtent.Parser.ParseFrom(row.Value.Span) is var extent)
-                return new PackSlot(extent.Pack, extent.Slot);
+                && PackExtent.Parser.ParseFrom(row.Value.Span) is var extent
+                && new PackSlot(extent.Pack, extent.Slot) is var written
+                && await _packs.HasAsync(written, cancel).ConfigureAwait(false))
+                return written;
         }
 
         return null;

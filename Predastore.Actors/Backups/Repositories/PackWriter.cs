@@ -12,7 +12,8 @@ internal sealed class PackWriter(IRepositoryFiles files, string run, int packByt
     /// <summary>The upload that is in progress, or the last one.</summary>
     public Task Sent { get; private set; } = Task.CompletedTask;
 
-    public long WrittenBytes { get; private set; }
+    /// <summary>The size of each file.</summary>
+    public Dictionary<string, long> Written { get; } = [];
 
     private string Pack => $"{run}-{_number:d8}";
 
@@ -38,7 +39,7 @@ internal sealed class PackWriter(IRepositoryFiles files, string run, int packByt
             return;
         (_filling, _sending) = (_sending, _filling);
         (string file, ReadOnlyMemory<byte> bytes) = (RepositoryNames.Packs + Pack, _sending.Finish());
-        (_number, WrittenBytes) = (_number + 1, WrittenBytes + bytes.Length);
+        (_number, Written[file]) = (_number + 1, bytes.Length);
         Sent = Task.Run(() => files.WriteAsync(file, bytes, cancel), CancellationToken.None);
     }
 }

@@ -123,6 +123,13 @@ public sealed class Repository
         => await Files.ReadAsync(RepositoryNames.Snapshots + name, cancel).ConfigureAwait(false) is { } bytes
             ? ManifestFormat.ReadManifest(bytes) : null;
 
+    /// <summary>The pack files of a snapshot, with their sizes. Empty if that record is missing or damaged.</summary>
+    internal async Task<IDictionary<string, long>> PackSizesAsync(string name, CancellationToken cancel)
+    {
+        byte[]? bytes = await Files.ReadAsync(RepositoryNames.Sizes + name, cancel).ConfigureAwait(false);
+        return (ManifestFormat.Read(bytes, PackSizes.Parser) ?? new PackSizes()).Files;
+    }
+
     /// <summary>Writes a marker file, of which only the name matters.</summary>
     internal Task MarkAsync(string file, CancellationToken cancel)
         => Files.WriteAsync(file, "\n"u8.ToArray(), cancel);

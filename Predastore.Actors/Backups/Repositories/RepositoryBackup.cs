@@ -11,6 +11,9 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
     /// <summary>Called with the bytes of object data that are done, and their total.</summary>
     public Action<long, long> OnProgress { get; init; } = static (_, _) => { };
 
+    /// <summary>Called with a warning if files of earlier snapshots were damaged, so that their data was copied again.</summary>
+    public Action<string> OnDamage { get; init; } = static _ => { };
+
     internal RepositorySizes Sizes { get; init; } = new();
 
     internal Repository Repository => repository;

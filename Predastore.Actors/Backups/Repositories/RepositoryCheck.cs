@@ -70,7 +70,8 @@ public sealed class RepositoryCheck(Repository repository)
         };
     }
 
-    private async ValueTask<SlotSet> IntactSlotsAsync(string pack, CancellationToken cancel)
+    /// <summary>Reads a whole pack, unless it has been read already.</summary>
+    internal async ValueTask<SlotSet> IntactSlotsAsync(string pack, CancellationToken cancel)
     {
         if (_intactSlots.TryGetValue(pack, out SlotSet? known))
             return known;

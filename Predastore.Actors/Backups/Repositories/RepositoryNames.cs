@@ -12,6 +12,7 @@ namespace Predastore.Actors.Backups.Repositories;
 /// tables/RUN-rows-N           a file of a layer of the metadata table
 /// tables/RUN-places-N         the same for the location table
 /// progress/RUN-N              a checkpoint: the TableSet with the table files that an unfinished run has written
+/// sizes/RUN                   the PackSizes of a snapshot; see ReusedPacks. No restore needs them
 /// claims/RUN                  the run is about to write its manifest
 /// snapshots/RUN               the SnapshotManifest, written last
 /// pins/RUN                    a prune keeps this snapshot; see SnapshotPins
@@ -25,7 +26,7 @@ internal static partial class RepositoryNames
 {
     public const string Marker = "repository", Packs = "packs/", Tables = "tables/", Progress = "progress/";
     public const string Claims = "claims/", Snapshots = "snapshots/", Pins = "pins/", Owners = "owners/";
-    public const string Verified = "verified-";
+    public const string Verified = "verified-", Sizes = "sizes/";
 
     public static string NewRun(long number) => $"{number:d6}-{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
 

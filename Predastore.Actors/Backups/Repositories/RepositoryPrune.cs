@@ -56,6 +56,7 @@ public sealed class RepositoryPrune(Repository repository, TimeProvider time, bo
             removed.Select(manifest => new StoredFile(RepositoryNames.Snapshots + manifest.Name, 0, default)), cancel)
             .ConfigureAwait(false);
         await DeleteUpToAsync(RepositoryNames.Progress, newest, cancel).ConfigureAwait(false);
+        await DeleteUpToAsync(RepositoryNames.Sizes, newest - 1, cancel).ConfigureAwait(false);
         await DeleteAsync(tables.ExceptBy(kept.SelectMany(TablesOf), file => file.Name), cancel).ConfigureAwait(false);
         await SweepPacksAsync(newest, cancel).ConfigureAwait(false);
         if (Unpins)

@@ -19,8 +19,8 @@ public sealed record Verification(string Result, DateTimeOffset Time)
 
 /// <summary>
 /// A verification needs no cluster, so it leaves its results in the repository, where the cluster finds them. A record is only
-/// a file name in the top directory: a node can list it even if another user, such as root, wrote it. No backup, prune or
-/// restore depends on a record.
+/// a file name in the top directory: a node can list it even if another user, such as root, wrote it. After a failure, the next
+/// backup reads all packs that it reuses. No prune or restore depends on a record.
 /// </summary>
 public sealed class VerificationRecords(Repository repository)
 {
@@ -35,8 +35,7 @@ public sealed class VerificationRecords(Repository repository)
     /// <summary>Replaces the records of some snapshots, and deletes the records of pruned snapshots.</summary>
     public async Task WriteAsync(IReadOnlyDictionary<string, string> results, DateTimeOffset now, CancellationToken cancel)
     {
-        HashSet<string> files = [.. results.Select(result => FormattableString.Invariant(
-            $"{RepositoryNames.Verified}{result.Key}.{now.ToUnixTimeSeconds()}.{result.Value}"))];
+        HashSet<string> files = [.. results.Select(result => FileOf(result.Key, now, result.Value))];
         List<StoredRecord> earlier = await ListAsync(cancel).ConfigureAwait(false);
         foreach (string file in files.Except(earlier.Select(record => record.File)))
             await repository.MarkAsync(file, cancel).ConfigureAwait(false);
@@ -44,6 +43,16 @@ public sealed class VerificationRecords(Repository repository)
         foreach (StoredRecord record in earlier.Where(old => !others.Contains(old.Snapshot) && !files.Contains(old.File)))
             await repository.Files.DeleteAsync(record.File, cancel).ConfigureAwait(false);
     }
+
+    /// <summary>Records damage that a backup has met. It deletes nothing, because a backup may lack that permission.</summary>
+    internal async Task AddFailureAsync(string snapshot, DateTimeOffset now, CancellationToken cancel)
+    {
+        if ((await ReadAsync(cancel).ConfigureAwait(false)).GetValueOrDefault(snapshot)?.Result != Verification.Failed)
+            await repository.MarkAsync(FileOf(snapshot, now, Verification.Failed), cancel).ConfigureAwait(false);
+    }
+
+    private static string FileOf(string snapshot, DateTimeOffset now, string result)
+        => FormattableString.Invariant($"{RepositoryNames.Verified}{snapshot}.{now.ToUnixTimeSeconds()}.{result}");
 
     private async Task<List<StoredRecord>> ListAsync(CancellationToken cancel)
         => [.. (await repository.ListAsync(RepositoryNames.Verified, cancel).ConfigureAwait(false))

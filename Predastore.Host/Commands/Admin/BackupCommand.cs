@@ -46,6 +46,7 @@ internal static class BackupCommand
             SnapshotManifest note = await cluster.WithHoldAsync(async token => await new RepositoryBackup(await Repository.CreateAsync(files, token), cluster, context.Time)
             {
                 CopiesAll = result.GetValue(copyAll), OnProgress = new Progress(context.Out, context.Time).Tell,
+                OnDamage = text => context.Error.WriteLine($"s3d: warning: {text}"),
             }.RunAsync(token), cancel);
             context.Out.WriteLine($"Snapshot {note.Number} in {files.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: "
                 + $"{note.Rows} metadata records and {StatusTable.Bytes(note.DataBytes)} of data. This run wrote {StatusTable.Bytes(note.WrittenBytes)}.");

@@ -136,6 +136,7 @@ internal sealed partial class ScheduledBackup(
         var backup = new RepositoryBackup(repository, cluster, time)
         {
             OnProgress = (done, total) => round.Progress = new("copying data", Math.Min(1, done / (total + 1.0))),
+            OnDamage = Warn,
         };
         SnapshotManifest manifest = await cluster.WithHoldAsync(backup.RunAsync, round.Cancel);
 

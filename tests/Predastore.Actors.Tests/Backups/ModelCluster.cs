@@ -24,16 +24,23 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
     private readonly SortedDictionary<byte[],
         byte[]> _rows = new(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)))
         {
-            [KeySchema.Cluster] = new ClusterRow { ClusterId = ByteString.CopyFrom([(byte)seed, .. new byte[15]]) }.ToByteArray(),
+            [KeySchema.Cluster] = new ClusterRow
+            {
+                ClusterId = ByteString.CopyFrom([(byte)seed, .. new byte[15]]),
+                FeatureLevel = FeatureLevels.Max,
+            }.ToByteArray(),
             [KeySchema.Bucket("b")] = Bucket.ToByteArray(),
         };
     private readonly Dictionary<int, DataRow> _objects = [];
-    private readonly List<byte[]> _captures = [];
+    private readonly Dictionary<DateTimeOffset, byte[]> _captures = [];
     private long _fetchedBytes;
 
     public byte MasterKey { get; set; } = 1;
 
     public ulong Index { get; set; }
+
+    /// <summary>When the last capture began. Each one adds a second.</summary>
+    public DateTimeOffset Began { get; set; } = DateTimeOffset.UnixEpoch;
 
     public HashSet<int> Lost { get; } = [];
 
@@ -104,10 +111,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
         file.Write(header);
         SnapshotFile.WriteChunk(file, rows.WrittenSpan);
         file.Write(end);
-        _captures.Add(end);
-        return Task.FromResult(
-            new CapturedMetadata(
-                new SnapshotFile(file), DateTimeOffset.FromUnixTimeSeconds(_captures.Count), "model", "0", "toml"u8.ToArray()));
+        _captures.Add(Began = Began.AddSeconds(1), end);
+        return Task.FromResult(new CapturedMetadata(new SnapshotFile(file), Began, "model", "0", "toml"u8.ToArray()));
     }
 
     public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
@@ -126,7 +131,7 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
     {
         var open = new OpenSnapshot(repository, manifest, KeyOf(manifest.Tables.MasterKey, manifest.Tables.Salt.Span));
         using SnapshotFile rows = await open.FetchAsync(new MemoryStream(), default);
-        Assert.Equal(_captures[(int)manifest.Began.ToUnixTimeSeconds() - 1], rows.Trailer());
+        Assert.Equal(_captures[manifest.Began], rows.Trailer());
         await using IBackupData data = open.Data(_ => { }, _ => { }, default);
         int lacking = 0;
         foreach (BackupItem item in new BackupRows(rows).Items())
