@@ -420,4 +420,7 @@ public static class Feature
 
     /// <summary>A backup records the sizes of the packs that it refers to.</summary>
     public const uint PackSizes = 7;
+
+    /// <summary>The definition of a cluster may have a recovery key, to which backups encrypt the master keys.</summary>
+    public const uint RecoveryKey = 7;
 }

@@ -318,8 +318,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind KeyNotSaved = Add(new(
         "master-key-not-saved", Warning, "The master key is not saved outside the cluster",
-        "Copy the key file to a safe place, and confirm that. No backup can be restored without it.", "s3d admin master-key list",
-        "master-key.md#save-the-key")
+        "Export the key to a safe place, or confirm the copy that you have. No backup can be restored without it.",
+        "s3d admin master-key list", "master-key.md#save-the-key")
     { Delay = Hour });
 
     public static readonly ProblemKind KeyMissing = Add(new(

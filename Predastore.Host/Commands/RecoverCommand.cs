@@ -62,10 +62,15 @@ internal sealed class RecoverCommand(CommandContext context)
                 + "the sources and what each would lose, and deletes nothing.")
         {
             _directories, _metadata, _flags.From, _flags.At, _source, _dryRun, _yes, _flags.SkipVerify, _hosts, _flags.Node,
-            _flags.Config, _installKey,
+            _flags.Config, _flags.Passphrase, _installKey,
         };
         _flags.Paths.AddTo(command);
-        command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () => Read(result).RunAsync(cancel)));
+        command.SetAction((result, cancel) => RepositoryOptions.GuardAsync(context, () =>
+        {
+            HostRecovery recovery = Read(result);
+            return recovery.Request.WithKeysAsync(
+                recovery.From, recovery.At, request => (recovery with { Request = request }).RunAsync(cancel), cancel);
+        }));
         return command;
     }
 
@@ -90,7 +95,8 @@ internal sealed class RecoverCommand(CommandContext context)
             AcceptsLoss = result.GetValue(_yes),
             InstallsKey = result.GetValue(_installKey),
         };
-        if (request.InstallsKey && (hasFile || request.Paths.Of(NodeSetting.MasterKeyFiles) is []))
+        if (request.InstallsKey
+            && (hasFile || (request.Passphrase is null && request.Paths.Of(NodeSetting.MasterKeyFiles) is [])))
             throw Usage("--install-key needs the directories of 's3d server', and --encryption-key-file");
         return new HostRecovery(request, result.GetValue(_flags.From) ?? [], result.GetValue(_flags.At))
         {

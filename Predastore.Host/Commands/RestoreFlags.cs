@@ -47,6 +47,10 @@ internal sealed class RestoreFlags
 
     public Option Keys => Paths[NodeSetting.MasterKeyFiles];
 
+    public PassphraseOption Passphrase { get; } = new(
+        "A file with the recovery passphrase of the backup, instead of the master key. An 's3d server' gets the key in its "
+        + "data directories.");
+
     public Option<bool> Accept { get; } = new("--accept-loss", "--yes")
     {
         Description = "Do not ask for confirmation. Changes that the restored metadata lacks are lost.",
@@ -74,5 +78,8 @@ internal sealed class RestoreFlags
             AcceptsLoss = result.GetValue(Accept),
             ReplacesMetadata = result.GetValue(Replace),
             SkipsVerification = result.GetValue(SkipVerify),
+            Passphrase = result.GetValue(Passphrase) is not null && result.GetResult(Keys) is { Implicit: false }
+                ? throw new StartupException("give either --passphrase-file or --encryption-key-file", ExitCode.Usage)
+                : Passphrase.Read(result),
         };
 }

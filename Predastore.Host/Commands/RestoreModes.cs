@@ -27,7 +27,7 @@ internal static class RestoreModes
         var command = new Command(
             "server", "Restore a stopped 's3d server' from a backup. Surviving shards are verified and kept.")
         {
-            directories, flags.From, flags.At, flags.Keys, flags.Replace, flags.SkipVerify, flags.Accept,
+            directories, flags.From, flags.At, flags.Keys, flags.Passphrase, flags.Replace, flags.SkipVerify, flags.Accept,
         };
         return WithAction(command, context, (result, cancel) =>
         {
@@ -46,7 +46,7 @@ internal static class RestoreModes
             "node", "Restore one stopped node of a cluster from a backup. Run it for every node, with the same snapshot.")
         {
             flags.Config, flags.Node, flags.From, flags.At, flags.BasePath, flags.Keys, flags.Replace, flags.SkipVerify,
-            flags.Accept,
+            flags.Passphrase, flags.Accept,
         };
         return WithAction(command, context, (result, cancel)
             => flags.Read(result, context).RestoreAsync(result.GetRequiredValue(flags.From), result.GetValue(flags.At), cancel));
@@ -59,7 +59,7 @@ internal static class RestoreModes
             "metadata", "Create a new metadata directory after the Raft quorum is lost, from the surviving replicas or from a "
                 + "backup. The data disks are not touched.")
         {
-            flags.Node, flags.Out, flags.From, flags.At, flags.Keys, flags.Replace, flags.Accept,
+            flags.Node, flags.Out, flags.From, flags.At, flags.Keys, flags.Passphrase, flags.Replace, flags.Accept,
         };
         return WithAction(command, context, (result, cancel)
             => flags.Read(result, context).RestoreAsync(result.GetRequiredValue(flags.From), result.GetValue(flags.At), cancel));

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Predastore.Actors.Backups.Repositories;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Files;
 using Predastore.Host.Restores;
 using Predastore.Host.Terminal;
@@ -8,10 +10,11 @@ using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Commands;
 
-/// <summary><c>s3d restore object</c> and <c>s3d restore cluster-file</c>: individual items from a repository.</summary>
+/// <summary><c>s3d restore object</c>, <c>cluster-file</c> and <c>master-key</c>: individual items from a backup.</summary>
 internal static class RestoreVerbs
 {
-    public static IEnumerable<Command> Create(CommandContext context) => [Objects(context), ClusterFile(context)];
+    public static IEnumerable<Command> Create(CommandContext context)
+        => [Objects(context), KeyFile(context), ClusterFile(context)];
 
     private static Command Objects(CommandContext context)
     {
@@ -38,10 +41,10 @@ internal static class RestoreVerbs
             Description = "If a key has a newer version or a delete marker, make a copy of the restored version current. "
                 + "A missing object comes back without this. Without versioning, this overwrites the newer object.",
         };
-        var keyFiles = new SnapshotKeyOption();
+        var keys = new SnapshotKeyOptions(context, SnapshotKeyOptions.AfterRotation);
         var command = new Command("object", "Restore objects into the running cluster, with their version IDs and times.")
         {
-            from, at, bucket, key, prefix, all, to, create, current, keyFiles,
+            from, at, bucket, key, prefix, all, to, create, current, keys.Files, keys.Passphrase,
         };
         var target = new TargetOptions(command);
         command.SetAction((flags, cancel) => RepositoryOptions.UseAsync(context, flags.GetRequiredValue(from), async repository =>
@@ -52,16 +55,37 @@ internal static class RestoreVerbs
             string source = flags.GetRequiredValue(bucket);
             var selection = new ObjectSelection(
                 source, flags.GetValue(key), flags.GetValue(prefix) ?? "", flags.GetValue(to) ?? source, flags.GetValue(current));
-            using MasterKeys? saved = keyFiles.Load(flags);
-            using var restorer = new ObjectRestorer(target.Read(flags, context), selection, context, saved)
+            SnapshotManifest manifest = await repository.FindAsync(flags.GetValue(at), cancel);
+            StatusTarget cluster = target.Read(flags, context);
+            using MasterKeys? saved = await keys.LoadAsync(flags, repository, manifest.Name, cluster, cancel);
+            using var restorer = new ObjectRestorer(cluster, selection, context, saved)
             {
                 CreatesBucket = flags.GetValue(create),
             };
-            SnapshotManifest manifest = await repository.FindAsync(flags.GetValue(at), cancel);
             ExitCode result = await restorer.RunAsync(repository, manifest, cancel);
             return flags.GetValue(key) is not null || !manifest.Unlisted.Contains(source) ? result : throw new StartupException(
                 $"snapshot {manifest.Number} lacks {SnapshotManifest.UnlistedText([source])}; try a later --at", ExitCode.Failed);
         }, cancel));
+        return command;
+    }
+
+    private static Command KeyFile(CommandContext context)
+    {
+        (Option<string> from, Option<string?> at) = (RepositoryOptions.Location("--from"), RepositoryOptions.At());
+        var passphrase = new PassphraseOption("A file with the recovery passphrase.") { Required = true };
+        Option<string> output = new("--out") { Description = "The key file to create.", HelpName = "FILE", Required = true };
+        var command = new Command("master-key", "Extract the master key from a backup, with the recovery passphrase.")
+        {
+            from, at, passphrase, output,
+        };
+        command.SetAction((flags, cancel) => RepositoryOptions.GuardAsync(context, async () =>
+        {
+            using IRepositoryFiles files = RepositoryLocation.Open(flags.GetRequiredValue(from), context);
+            PrivateFile.WriteNew(
+                flags.GetRequiredValue(output), await passphrase.Read(flags)!.KeysAsync(files, flags.GetValue(at), cancel));
+            context.Out.WriteLine($"Wrote the master key of {files.Name} to {flags.GetValue(output)}.");
+            return ExitCode.Ok;
+        }));
         return command;
     }
 

@@ -16,6 +16,12 @@ internal interface IMembership
     /// <summary>The names of the master keys of which an administrator has confirmed a copy.</summary>
     IReadOnlyList<string> SavedKeys { get; }
 
+    /// <summary>What the recovery passphrase gives, in Base64; null for none.</summary>
+    string? RecoveryKey { get; }
+
+    /// <summary>True if the current master key is saved, or new backups hold it under a passphrase.</summary>
+    bool CanRestoreBackups { get; }
+
     /// <summary>True if the definition gives this node a voter.</summary>
     bool ShouldVote { get; }
 

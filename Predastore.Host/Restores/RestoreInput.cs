@@ -21,6 +21,9 @@ internal sealed record RestoreInput(ISnapshotSource Rows, long UntilMs, string L
     /// <summary>True if another host has already recovered the metadata, so that only shards are written.</summary>
     public bool OnlyFills { get; init; }
 
+    /// <summary>True if the master keys came out of the backup, so that the operator has no file with them.</summary>
+    public bool UsesPassphrase { get; init; }
+
     /// <summary>The node that gets the metadata, if it is not <see cref="RestoreTarget.Founder"/>.</summary>
     public uint? Founder { get; init; }
 

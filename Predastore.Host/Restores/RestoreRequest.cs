@@ -1,5 +1,7 @@
+using Predastore.Actors.Backups.Repositories;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Host.Config;
+using Predastore.Host.Features.Backups;
 using Predastore.Host.Files;
 using Predastore.Host.Status;
 using Predastore.Host.Terminal;
@@ -14,6 +16,8 @@ namespace Predastore.Host.Restores;
 /// <param name="Paths">The rows of <see cref="FileSetting.Paths"/>.</param>
 internal sealed record RestoreRequest(CommandContext Context, SettingValues Paths)
 {
+    private const string MemoryDirectory = "/dev/shm";
+
     /// <summary>The directories of an <c>s3d server</c>, as the operator wrote them; empty for other targets.</summary>
     public string[] ServerDirectories { get; init; } = [];
 
@@ -33,8 +37,39 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
 
     public bool InstallsKey { get; init; }
 
+    /// <summary>Takes the place of the key files; null if none was given.</summary>
+    public RecoveryPassphrase? Passphrase { get; init; }
+
     /// <summary>Restores from one backup, or from surviving metadata directories.</summary>
-    public async Task<ExitCode> RestoreAsync(string[] sources, string? at, CancellationToken cancel)
+    public Task<ExitCode> RestoreAsync(string[] sources, string? at, CancellationToken cancel)
+        => WithKeysAsync(sources, at, request => request.RestoreWithKeysAsync(sources, at, cancel), cancel);
+
+    /// <summary>With a passphrase, runs a restore as if the keys of its backup had been named in a file.</summary>
+    public async Task<ExitCode> WithKeysAsync(
+        string[] sources, string? at, Func<RestoreRequest, Task<ExitCode>> restore, CancellationToken cancel)
+    {
+        if (Passphrase is null)
+            return await restore(this);
+        if (Array.FindAll(sources, RestoreSource.IsAt) is not [var location])
+            throw Usage("--passphrase-file needs one backup after --from");
+        using IRepositoryFiles files = RepositoryLocation.OpenFullBackup(location, Context);
+        byte[] keys = await Passphrase.KeysAsync(files, at, cancel);
+
+        // In memory if possible, because a deleted file stays readable on its disk.
+        string directory = Directory.Exists(MemoryDirectory) ? MemoryDirectory : Path.GetTempPath();
+        string file = Path.Combine(directory, $"s3d-{Guid.NewGuid():N}.key");
+        PrivateFile.WriteNew(file, keys);
+        try
+        {
+            return await restore(this with { Paths = Paths.With(NodeSetting.MasterKeyFiles, [file], "--passphrase-file") });
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    private async Task<ExitCode> RestoreWithKeysAsync(string[] sources, string? at, CancellationToken cancel)
     {
         using RestoreTarget target = OpenTarget(ReplacesMetadata);
         if (at is null && !sources.Any(RestoreSource.IsAt))
@@ -63,8 +98,12 @@ internal sealed record RestoreRequest(CommandContext Context, SettingValues Path
         return ExitCode.Ok;
     }
 
-    public Restorer CreateRestorer()
-        => new(Context, AcceptsLoss) { SkipsContent = SkipsVerification, InstallsKey = InstallsKey };
+    public Restorer CreateRestorer() => new(Context, AcceptsLoss)
+    {
+        SkipsContent = SkipsVerification,
+        InstallsKey = InstallsKey,
+        UsesPassphrase = Passphrase is not null,
+    };
 
     /// <summary>The number of <see cref="Node"/> among the nodes of a map; 0 if no node was specified.</summary>
     public uint NodeIn(ClusterMap map) => Node?.NodeAmong(ClusterNames.Of(map).Nodes) ?? 0;

@@ -23,6 +23,10 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
     /// <summary>True if a backup was started at a location. Otherwise it may be a metadata directory.</summary>
     public static bool IsAt(string name) => BackupBucket.Is(name) || BackupWriter.IsIn(name) || RepositoryDirectory.Is(name);
 
+    /// <summary>Looks for a full backup first, so that its restore needs only the permission to read its own files.</summary>
+    public static async Task<bool> IsRepositoryAsync(IRepositoryFiles files, CancellationToken cancel)
+        => await files.ReadAsync(BackupNote.FileName, cancel) is null && await Repository.IsAtAsync(files, cancel);
+
     /// <param name="name">The location.</param>
     /// <param name="at">The value of <c>--at</c>; null for the newest snapshot.</param>
     /// <param name="known">The master keys, which a repository needs; null if they are not loaded yet.</param>
@@ -36,12 +40,11 @@ internal abstract class RestoreSource(BackupNote manifest, IRepositoryFiles file
         IRepositoryFiles files = RepositoryLocation.OpenFullBackup(name, context);
         try
         {
-            // Look for a full backup first, so that its restore needs only the permission to read its own files.
-            if (await files.ReadAsync(BackupNote.FileName, cancel) is null && await Repository.IsAtAsync(files, cancel))
+            if (await IsRepositoryAsync(files, cancel))
             {
                 Repository repository = await Repository.OpenAsync(files, cancel);
                 using MasterKeys? loaded = known is not null ? null
-                    : SavedKeyFiles.Load(FileSetting.RequireKeyFiles(flags));
+                    : SavedKeyFiles.Load(FileSetting.RequireKeyFiles(flags, SavedKeyFiles.OrPassphrase));
                 SnapshotManifest found = await repository.FindAsync(at, cancel);
                 return new RepositorySnapshot(Open(repository, found, known ?? loaded!), files, context);
             }

@@ -9,7 +9,8 @@ namespace Predastore.Host.Restores;
 internal sealed class RestoreSteps(RestoreTarget target, RestoreInput input, BackupRows rows)
 {
     // A rotation rewrites the file that a server runs with, and takes from it the old key, which older backups need.
-    private string[] KeysToName => field ??= target.KeyFile is { } own && SavedKeyFiles.AreIn(own, target.SavedKeys)
+    private string[] KeysToName => field ??= input.UsesPassphrase
+        || (target.KeyFile is { } own && SavedKeyFiles.AreIn(own, target.SavedKeys))
         ? []
         : [.. target.SavedKeys];
 
@@ -20,6 +21,14 @@ internal sealed class RestoreSteps(RestoreTarget target, RestoreInput input, Bac
 
     private IEnumerable<string> Keys()
     {
+        if (input.UsesPassphrase)
+        {
+            yield return target.KeyFile is { } own
+                ? $"The server has the master key of the backup in {own}."
+                : "If the key file of the node is lost, write it with 's3d restore master-key'.";
+            yield break;
+        }
+
         if (input.IsCurrent)
             yield break;
         if (KeysToName is not [])

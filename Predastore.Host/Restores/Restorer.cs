@@ -26,6 +26,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
     /// <summary>True to copy the named master keys into the directories of the server.</summary>
     public bool InstallsKey { get; init; }
 
+    /// <summary>True if the keys come from the backup. The operator has no key file then, so a server gets its own.</summary>
+    public bool UsesPassphrase { get; init; }
+
     /// <summary>The refusal to replace the metadata of a cluster that has a quorum.</summary>
     public static StartupException Unneeded(string quorum) => new(
         $"{quorum}, so nothing was changed. Start this host with its usual command, and the cluster repairs it. "
@@ -101,8 +104,9 @@ internal sealed class Restorer(CommandContext context, bool accepted)
         var rows = new BackupRows(snapshot);
         List<FoundDisk> disks = target.Check(input, rows);
         input = input with { Data = target.Masters is null ? null : input.Data, Founder = input.Founder ?? target.Founder };
-        var report = new RestoreReport(context.Out, target, input, rows);
-        if (InstallsKey)
+        var report = new RestoreReport(context.Out, target, input with { UsesPassphrase = UsesPassphrase }, rows);
+        bool installsKey = InstallsKey || (UsesPassphrase && target.KeyFile is not null);
+        if (installsKey)
             SavedKeyFiles.RequireInstallable(target.KeyFile!, target.SavedKeys);
         report.PrintPlan(disks);
         await AskAsync(cancel);
@@ -131,7 +135,7 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             target.Swap.Run(
                 target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside,
                 () => target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow()));
-            if (InstallsKey)
+            if (installsKey)
                 SavedKeyFiles.Install(target.KeyFile!, target.SavedKeys);
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)

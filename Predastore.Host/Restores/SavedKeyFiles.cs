@@ -9,6 +9,9 @@ namespace Predastore.Host.Restores;
 /// <summary>The key files that an operator brings to a backup or a recovery. They are only read.</summary>
 internal static class SavedKeyFiles
 {
+    /// <summary>Ends the refusal of a command that got no key.</summary>
+    public const string OrPassphrase = ", or give the recovery passphrase with --passphrase-file FILE";
+
     /// <exception cref="MasterKeyException">A file is refused.</exception>
     public static MasterKeys Load(IReadOnlyList<string> files)
     {

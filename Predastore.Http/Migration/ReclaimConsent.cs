@@ -46,7 +46,7 @@ internal sealed class ReclaimConsent(Gate gate, MigrationNode node)
         if (!node.IsKeySaved())
         {
             throw Refusal("This cluster would have the only copy of the data, and nobody has confirmed a copy of its master key. "
-                + "Copy the key file to a safe place, and run 's3d admin master-key confirm-saved --file COPY'.");
+                + "Run 's3d admin master-key export' on a host, or 's3d admin master-key confirm-saved' with a copy.");
         }
 
         MigrationRow[] all = await _records.SelectAsync(null, null, cancel);

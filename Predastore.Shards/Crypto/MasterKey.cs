@@ -66,6 +66,8 @@ public sealed class MasterKey : IDisposable
     /// <summary>An <see cref="Id"/> as people see and type it: 16 hex digits.</summary>
     public static string NameOf(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
+    internal ReadOnlySpan<byte> Bytes => _bytes.Span;
+
     internal KeyWrap For(KeyPurpose purpose) => purpose switch
     {
         KeyPurpose.BucketKey => _bucketKeys,

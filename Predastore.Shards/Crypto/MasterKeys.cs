@@ -122,6 +122,21 @@ public sealed class MasterKeys : IDisposable
         return [.. marks];
     }
 
+    /// <summary>Encrypts some of the keys to a <see cref="RecoveryKey"/>, also those that were removed since the start.</summary>
+    /// <exception cref="MasterKeyException">One of them is missing.</exception>
+    public byte[] Seal(ReadOnlySpan<byte> recoveryKey, IEnumerable<string> names)
+    {
+        MasterKey[] keys =
+        [
+            .. names.Distinct().Select(name => Array.Find(_held.EverHeld, key => MasterKey.NameOf(key.Id) == name)
+                ?? throw new MasterKeyException($"this node does not have master key {name}; run the backup again")),
+        ];
+        using SecretBytes plain = new(keys.Length * MasterKey.SizeBytes);
+        foreach ((int at, MasterKey key) in keys.Index())
+            key.Bytes.CopyTo(plain.Span[(at * MasterKey.SizeBytes)..]);
+        return RecoveryKey.Seal(recoveryKey, plain.Span);
+    }
+
     /// <summary>Wraps a bucket key; 49 bytes, for the bucket row.</summary>
     public byte[] WrapBucketKey(BucketKey key) => Wrap(KeyPurpose.BucketKey, key.Bytes);
 

@@ -68,6 +68,21 @@ public sealed partial class MountTable(string mountInfo, string fstab)
         ? Drive.Of(mount[2], mount.SkipWhile(field => field != "-").ElementAtOrDefault(2) ?? "")
         : Drive.Unknown;
 
+    /// <summary>True if two folders are known to fail together: they share a file system, a ZFS pool or a drive.</summary>
+    public bool ShareDrive(string folder, string other) => PartsOf(folder).Intersect(PartsOf(other)).Any();
+
+    private string[] PartsOf(string folder)
+    {
+        if (MountOf(Resolve(folder, LinksMax)) is not { } mount)
+            return [];
+        string source = mount.SkipWhile(field => field != "-").ElementAtOrDefault(2) ?? "";
+        return
+        [
+            TypeOf(mount) == "zfs" ? $"pool {source.Split('/')[0]}" : $"device {mount[2]}",
+            .. Drive.Of(mount[2], source).Serial.Split(", ", StringSplitOptions.RemoveEmptyEntries),
+        ];
+    }
+
     private string[]? MountOf(string path)
     {
         // Fields: id, parent, device, root, mount point, ..., "-", type. Of two mounts at one place the later one hides the

@@ -96,6 +96,7 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
             + $"--bind-password-file {Secret("ldap")} --user-filter (uid=%s) --skip-test");
         await AdminAsync($"remote set --name {Canary}-source --address {peer} --plain-http --key-id {Canary}-id --skip-test "
             + $"--secret-file {Secret("source")} --session-token-file {Secret("session")}");
+        await cluster.ConfirmKeyAsync();
         await AdminAsync($"backup schedule --repository s3://{Canary}-backups/{Canary} --repository-endpoint {peer} --every 1m "
             + $"--repository-key-id {Canary}-backup-id --repository-secret-file {Secret("backup")} "
             + $"--encryption-key-file {cluster.Files.KeyFile}", "rejected LIST");

@@ -41,6 +41,7 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
                 .ConfigureAwait(false);
         }
 
+        IReadOnlyList<string> inherited = parent is { SealedKeys.IsEmpty: true } ? parent.MasterKeys : [];
         parent = backup.CopiesAll ? null : parent;
         RowsKey key = await ChooseBaseAsync(parent, cancel).ConfigureAwait(false);
         var manifest = new SnapshotManifest
@@ -57,6 +58,14 @@ internal sealed class BackupRun(RepositoryBackup backup, long number)
             Unlisted = { rows.UnlistedBuckets() },
             MasterKeys = { rows.MasterKeys().Prepend(key.MasterKey).Distinct() },
         };
+        if (cluster.FeatureLevel >= Feature.RecoveryKey)
+        {
+            manifest.SealedKeys =
+                ByteString.CopyFrom(await backup.Source.SealKeysAsync(manifest.MasterKeys, cancel).ConfigureAwait(false));
+        }
+
+        if (manifest.SealedKeys.IsEmpty)
+            backup.CheckKeys?.Invoke(rows, manifest.MasterKeys, inherited);
         await CopyDataAsync(parent, rows, manifest, cancel).ConfigureAwait(false);
         IEnumerable<TableRow> all = snapshot.Pairs([]).Select(pair => new TableRow(pair.Key, pair.Value));
         await AddLayerAsync(_tables.Rows, "rows", key, all.ToAsyncEnumerable(), cancel).ConfigureAwait(false);

@@ -11,6 +11,9 @@ public interface IBackupSource
     /// <summary>Derives the key for a salt from the current master key.</summary>
     Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel);
 
+    /// <summary>These master keys under the recovery passphrase; empty if the cluster has none.</summary>
+    Task<byte[]> SealKeysAsync(IReadOnlyList<string> ids, CancellationToken cancel);
+
     /// <summary>The encrypted bytes of a piece; null if the cluster has lost it.</summary>
     Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel);
 }

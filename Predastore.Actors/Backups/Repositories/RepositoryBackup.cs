@@ -14,6 +14,9 @@ public sealed class RepositoryBackup(Repository repository, IBackupSource source
     /// <summary>Called with a warning if files of earlier snapshots were damaged, so that their data was copied again.</summary>
     public Action<string> OnDamage { get; init; } = static _ => { };
 
+    /// <inheritdoc cref="UnsealedKeysCheck"/>
+    public UnsealedKeysCheck? CheckKeys { get; init; }
+
     internal RepositorySizes Sizes { get; init; } = new();
 
     internal Repository Repository => repository;

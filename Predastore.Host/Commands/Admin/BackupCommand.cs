@@ -47,6 +47,7 @@ internal static class BackupCommand
             {
                 CopiesAll = result.GetValue(copyAll), OnProgress = new Progress(context.Out, context.Time).Tell,
                 OnDamage = text => context.Error.WriteLine($"s3d: warning: {text}"),
+                CheckKeys = new SavedKeyRule(context.Error).Check,
             }.RunAsync(token), cancel);
             context.Out.WriteLine($"Snapshot {note.Number} in {files.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: "
                 + $"{note.Rows} metadata records and {StatusTable.Bytes(note.DataBytes)} of data. This run wrote {StatusTable.Bytes(note.WrittenBytes)}.");
@@ -57,7 +58,9 @@ internal static class BackupCommand
         {
             using IRepositoryFiles place = RepositoryLocation.OpenFullBackup(name, context);
             BackupNote note = await new BackupWriter(target.Read(result, context), place, context)
-                .WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
+            {
+                CheckKeys = new SavedKeyRule(context.Error).Check,
+            }.WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
             string data = note.Data is null ? "no" : $"{note.Data.Bytes / (double)(1 << 20):0.#} MiB of";
             context.Out.WriteLine($"{place.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: {note.Rows} metadata records and {data} data.");
             return End(context, note);
@@ -67,7 +70,9 @@ internal static class BackupCommand
     private static ExitCode End(CommandContext context, BackupNote note)
     {
         (IEnumerable<string> keys, long remote, long unreadable) = (note.MasterKeys, note.Remote, note.Unreadable);
-        context.Out.WriteLine($"A restore needs the master key {string.Join(" and ", keys)}, which is not in the backup. Keep a copy of the key elsewhere.");
+        context.Out.WriteLine($"A restore needs the master key {string.Join(" and ", keys)}, which " + (note.SealedKeys is null
+            ? "is not in the backup. Keep your copy of the key elsewhere."
+            : "the backup holds under the recovery passphrase. Keep that passphrase elsewhere."));
         if (remote > 0)
         {
             context.Out.WriteLine($"The backup is incomplete. It lacks the data of {Plural.Count(remote, "version")} still in the "

@@ -23,17 +23,23 @@ internal sealed class HostProofOptions
 
     public bool AreGiven(ParseResult result) => result.GetValue(Directory) is not null || result.GetValue(KeyFiles) is [_, ..];
 
-    /// <summary>The keys. <paramref name="copy"/> must not be one of their files, which a rotation rewrites.</summary>
-    /// <exception cref="StartupException">There is no readable master key.</exception>
-    public byte[][] Read(ParseResult result, CommandContext context, string? copy = null)
+    /// <summary>Where the keys are looked for.</summary>
+    public string[] FilesOf(ParseResult result, CommandContext context)
     {
         IEnumerable<string> directories = result.GetValue(Directory) is { } word ? ServerWords.Folders([word]) : [];
-        string[] files =
+        return
         [
             .. directories.Select(StoreKeys.MasterFileOf)
                 .Concat(result.GetValue(KeyFiles) ?? []).Append(context.Environment(NodeSetting.KeyFileVariable))
                 .OfType<string>(),
         ];
+    }
+
+    /// <summary>The keys. <paramref name="copy"/> must not be one of their files, which a rotation rewrites.</summary>
+    /// <exception cref="StartupException">There is no readable master key.</exception>
+    public byte[][] Read(ParseResult result, CommandContext context, string? copy = null)
+    {
+        string[] files = FilesOf(result, context);
         if (copy is not null && files.Where(File.Exists).Select(Path.GetFullPath).Contains(Path.GetFullPath(copy)))
             throw new StartupException($"{copy} is the key file itself; save the copy to a new file", ExitCode.Usage);
         return RawKeys.Split(MemberKeys.Read(files)) is [_, ..] keys ? keys : throw new StartupException(

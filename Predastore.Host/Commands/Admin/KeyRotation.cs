@@ -1,9 +1,10 @@
 using System.Security.Cryptography;
+using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Files;
+using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
-using Predastore.Http.Admin.SharedSettings;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Commands.Admin;
@@ -13,10 +14,10 @@ namespace Predastore.Host.Commands.Admin;
 /// same command continues after any crash. Invariant: no node gets or loses a key that this file does not hold.
 /// </summary>
 /// <param name="calls">The cluster.</param>
-/// <param name="file">The operator's copy.</param>
+/// <param name="copy">The operator's copy.</param>
 /// <param name="hostKeys">The keys of this host.</param>
 /// <param name="timeoutSeconds">For each step.</param>
-internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKeys, double timeoutSeconds)
+internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] hostKeys, double timeoutSeconds)
 {
     // Members that switch refuse each other on the membership port for a few seconds.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
@@ -26,6 +27,8 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
 
     public async Task<MasterKeyList> RunAsync(bool keepsOld)
     {
+        string file = copy.Path;
+        ClusterStatus status = await new StatusClient(calls.Context.Time).GetAsync(calls.Target, calls.Cancel);
         bool resumes = Path.Exists(file);
         try
         {
@@ -43,7 +46,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
             : $"Saved the new master key {next} and the old one in {file}.");
         try
         {
-            await SwitchAsync(next);
+            await SwitchAsync(next, status);
             return await FinishAsync(keepsOld);
         }
         catch (StartupException error)
@@ -69,27 +72,27 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
             throw Refused($"the previous rotation still needs master key {former.Id}, so nothing was changed; try again later");
         IEnumerable<byte[]> old = hostKeys.OrderBy(key => !list.Keys.Any(known => known.Id == NameOf(key)));
         _saved = [RandomNumberGenerator.GetBytes(MasterKey.SizeBytes), .. old.Take(MasterKeys.KeysMax - 1)];
-        PrivateFile.WriteNew(file, RawKeys.Join(_saved));
+        PrivateFile.WriteNew(copy.Path, RawKeys.Join(_saved));
     }
 
     // A script that reuses the name of an earlier file must not believe that it has rotated the key.
     private async Task CheckSavedAsync()
     {
         await SendAsync(null);
-        string[] saved = [.. _saved.Select(NameOf)];
+        (string file, string[] saved) = (copy.Path, [.. _saved.Select(NameOf)]);
         if (saved.Length < 2 || !_nodes.Any(node => saved.Contains(node.Current)))
             throw Refused($"{file} exists, and is not from an unfinished rotation of this cluster; keep it, and name a new file");
         if (_nodes.All(node => node.Current == saved[0] && !node.Stored.Intersect(saved[1..]).Any()))
             throw Refused($"the rotation to the key in {file} is already complete; to rotate again, name a new file");
     }
 
-    private async Task SwitchAsync(string next)
+    private async Task SwitchAsync(string next, ClusterStatus status)
     {
         // A node that presents the certificate of the new key too early is shut out by those that do not trust it yet.
         await RepeatAsync(new KeyOrder(KeyStep.Add, [_saved[0]]), node => node.Accepted, "stored the new key");
         await calls.RunAsync(MasterKeyActions.Use, new MasterKeyRequest(next));
         await RepeatAsync(null, node => node.Current == next, "switched to the new key");
-        await calls.RunAsync(SettingsActions.ConfirmSaved, new SavedKeys([.. _saved.Select(NameOf)]));
+        await copy.ConfirmAsync(calls, status, [.. _saved.Select(NameOf)]);
         calls.Progress.WriteLine("All nodes use the new key. Waiting until nothing needs the old one.");
     }
 
@@ -98,6 +101,7 @@ internal sealed class KeyRotation(AdminCalls calls, string file, byte[][] hostKe
         MasterKeyList list = await calls.PollAsync(() => calls.RunAsync(MasterKeyActions.List), IsRewrapped, timeoutSeconds);
         if (!IsRewrapped(list))
             throw Refused(list.Message);
+        string file = copy.Path;
         string keep = $"Keep {file} in a safe place outside the cluster: new backups need the new key, and older backups need "
             + "the old one. The file has both. If you used 's3d setup', copy the key file of a host into its directory.";
         if (keepsOld)

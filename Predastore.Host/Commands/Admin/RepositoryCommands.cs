@@ -169,12 +169,12 @@ internal static class RepositoryCommands
     private static Command Verify(CommandContext context)
     {
         Option<string?> at = RepositoryOptions.At("all snapshots");
-        Option<string[]> keys = new("--encryption-key-file")
+        var keys = new SnapshotKeyOptions(
+            context, "Also decrypt all metadata and data of the newest snapshot (or that of --at) with this master key.");
+        var command = new Command("verify", "Verify all files of the snapshots against their checksums.")
         {
-            Description = "Also decrypt all metadata and data of the newest snapshot (or that of --at) with this master key.",
-            HelpName = "FILE",
+            at, keys.Files, keys.Passphrase,
         };
-        var command = new Command("verify", "Verify all files of the snapshots against their checksums.") { at, keys };
         return ReadingVerb(context, command, async (repository, flags, cancel) =>
         {
             List<string> names = flags.GetValue(at) is { } one
@@ -182,7 +182,7 @@ internal static class RepositoryCommands
                 : await repository.NamesAsync(cancel);
             if (names.Count == 0)
                 throw Failed($"{repository.Name} has no finished snapshot; run a backup");
-            using MasterKeys? masters = flags.GetValue(keys) is [_, ..] files ? SavedKeyFiles.Load(files) : null;
+            using MasterKeys? masters = await keys.LoadAsync(flags, repository, names[^1], cluster: null, cancel);
             Dictionary<string, string> results = [];
             int damaged = await CountDamagedAsync(context.Out, repository, names, results, cancel);
             await RecordAsync(context, repository, results, cancel);

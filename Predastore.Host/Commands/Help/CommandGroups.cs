@@ -34,7 +34,7 @@ internal static class CommandGroups
         ],
         ["s3d restore"] =
         [
-            ("Commands", "object"),
+            ("Commands", "object master-key"),
             ("Older commands, which 's3d recover' replaces", "server node metadata from-disks list-copies cluster-file"),
         ],
     };

@@ -39,6 +39,10 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     /// <summary>The IDs of the master keys that the operator has saved elsewhere.</summary>
     public IReadOnlyList<string> SavedKeys { get; init; } = [];
 
+    /// <summary>What the recovery passphrase gives, in Base64; null for none. From <see cref="Feature.RecoveryKey"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? RecoveryKey { get; init; }
+
     /// <summary>True for a single server: its peer ports are closed, and it has no certificate.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAlone { get; init; }
@@ -75,10 +79,6 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     [JsonIgnore]
     public bool HasPlacedReplicas => Import is not null;
 
-    /// <summary>True if the status reminds the operator to save the master key, which the cluster has generated.</summary>
-    [JsonIgnore]
-    public bool AsksToSaveKey => IsServerCluster;
-
     /// <summary>
     /// True if every change of the shared settings needs access to a host. Only formed clusters let the root key change some.
     /// </summary>
@@ -107,6 +107,16 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, FormationJson.Default.ClusterDefinition);
 
     public bool IsSameAs(ClusterDefinition? other) => other is not null && Encode().AsSpan().SequenceEqual(other.Encode());
+
+    /// <summary>True if somebody could open a backup that needs this master key, after the loss of all hosts.</summary>
+    public bool CanRestore(string key) => RecoveryKey is not null || SavedKeys.Contains(key);
+
+    /// <summary>
+    /// True if the status asks the operator to save a key. The key of a cluster file came from the operator, so only a schedule
+    /// makes that necessary. A passphrase helps only if there are backups that hold the key.
+    /// </summary>
+    public bool AsksToSave(string key, bool hasSchedule)
+        => hasSchedule ? !CanRestore(key) : Import is null && !SavedKeys.Contains(key);
 
     public ClusterMember? Find(uint node) => Members.FirstOrDefault(member => member.Node == node);
 

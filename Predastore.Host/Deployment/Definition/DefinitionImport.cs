@@ -17,6 +17,7 @@ internal static class DefinitionImport
         Settings = stored.Settings,
         IsSchemeChosen = stored.IsSchemeChosen,
         SavedKeys = stored.SavedKeys,
+        RecoveryKey = stored.RecoveryKey,
         HighestNode = Math.Max(own.HighestNode, stored.HighestNode),
         HighestDisk = Math.Max(own.HighestDisk, stored.HighestDisk),
     };

@@ -6,6 +6,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.SharedSettings;
@@ -24,8 +25,8 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         SettingsActions.Show.By(ShowAsync),
         SettingsActions.Set.By(SetAsync),
         SettingsActions.Check.By(CheckAsync),
-        SettingsActions.ConfirmSaved.By(ConfirmSavedAsync),
         MasterKeyActions.Distribute.By(DistributeAsync),
+        .. new SavedKeyActions(_store, member, node).All,
     ];
 
     /// <summary>This member's part of an action that any member runs.</summary>
@@ -49,6 +50,10 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
     // The seed of the cluster's CA may be derived from the ID, so that is not shown.
     private static string NameOf(ClusterDefinition definition)
         => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"settings of {definition.Id}")), 0, 8);
+
+    private static string? RepositoryOf(SharedSettings settings)
+        => settings.Values() is var values && values.Has(NodeSetting.BackupRepository)
+            ? values.Of(NodeSetting.BackupRepository) : null;
 
     private async Task<SettingsDocument> ShowAsync(CancellationToken cancel)
     {
@@ -85,6 +90,9 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         }
 
         next.RequireLevel(node.Store.FeatureLevel);
+        if (RepositoryOf(next) is { } repository && repository != RepositoryOf(known.Settings)
+            && !known.CanRestore(MasterKey.NameOf(node.Masters.Keys.Current.Id)))
+            throw new AdminException(AdminFault.Refused, $"The schedule is refused: {KeyAdvice.NoBackup}.");
         await RequireTransportAsync(next.Values().Of(NodeSetting.TransportKind), known, cancel);
         return next;
     }
@@ -108,16 +116,6 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
             (number, response) => response.Settings ?? new NodeSettingsState(number, null, []), cancel);
         return new SettingsDocument(
             definition.Settings.Toml, definition.Settings.Revision, asks ? nodes : null, NameOf(definition));
-    }
-
-    private async Task<SavedKeys> ConfirmSavedAsync(SavedKeys keys, CancellationToken cancel)
-    {
-        MasterKeys masters = node.Masters.Keys;
-        if (masters.Needed.Append(masters.Current.Id).Select(MasterKey.NameOf).Except(keys.Keys).FirstOrDefault() is { } missing)
-            throw new AdminException(
-                AdminFault.Refused, $"The copy lacks master key {missing}. Copy the key file of a host again.");
-        string[] saved = [.. masters.All.Select(key => MasterKey.NameOf(key.Id)).Intersect(keys.Keys)];
-        return new SavedKeys((await _store.ChangeAsync(known => known with { SavedKeys = saved }, cancel)).SavedKeys);
     }
 
     private async Task<KeyHolders> DistributeAsync(KeyDistribution keys, CancellationToken cancel)

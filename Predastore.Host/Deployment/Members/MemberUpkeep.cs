@@ -35,17 +35,15 @@ internal sealed class MemberUpkeep(
 
     private bool Leads => node.Node.Replica?.Role == RaftRole.Leader;
 
-    public static string SaveKeyAdvice(IEnumerable<string> keyFiles)
-        => $"the master key is not saved elsewhere, and no backup can be restored without it: copy {keyFiles.First()} "
-            + "to a safe place, and run 's3d admin master-key confirm-saved --file COPY'";
-
     public IEnumerable<Problem> Problems()
     {
         foreach (string warning in member.Input.Warnings(member))
             yield return Pending(warning);
-        if (Leads && member.Definition.AsksToSaveKey
-            && !member.Definition.SavedKeys.Contains(MasterKey.NameOf(node.Node.Masters.Keys.Current.Id)))
-            yield return ProblemKinds.KeyNotSaved.Of("master key", SaveKeyAdvice(member.KeyFiles));
+
+        // Before its feature level, the metadata cannot record a confirmation.
+        if (Leads && node.Node.Store.FeatureLevel >= member.Definition.StoredFromLevel && member.Definition.AsksToSave(
+            MasterKey.NameOf(node.Node.Masters.Keys.Current.Id), run.Applied(member.Definition).Backup is not null))
+            yield return ProblemKinds.KeyNotSaved.Of("master key", KeyAdvice.NotSaved);
         if (run.Applied(member.Definition).Warning is { } ignored)
             yield return ProblemKinds.SettingsWrong.OfThisNode(ignored);
         if (RestartReason is { } reason)

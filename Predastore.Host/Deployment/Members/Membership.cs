@@ -8,6 +8,7 @@ using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
+using Predastore.Shards.Crypto;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Members;
@@ -31,6 +32,10 @@ internal sealed partial class Membership(LocalMember member, MemberRun run, Peer
         : !(run.IsNewStore && member.IsProvisional && HasDefinition));
 
     public IReadOnlyList<string> SavedKeys => member.Definition.SavedKeys;
+
+    public string? RecoveryKey => member.Definition.RecoveryKey;
+
+    public bool CanRestoreBackups => member.Definition.CanRestore(MasterKey.NameOf(_node!.Node.Masters.Keys.Current.Id));
 
     private bool HasDefinition => _node is not null && Store.IsAvailable;
 

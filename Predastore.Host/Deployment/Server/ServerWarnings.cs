@@ -39,8 +39,8 @@ internal static class ServerWarnings
 
         if (settings is { SettingsFile: not null, AreSettingsLocal: false })
             yield return "--config counts only when this host founds a cluster; use 's3d admin settings' from now on";
-        if (definition is { SavedKeys: [], Import: null })
-            yield return MemberUpkeep.SaveKeyAdvice(member.KeyFiles);
+        if (definition is { SavedKeys: [], Import: null, RecoveryKey: null })
+            yield return KeyAdvice.NotSaved;
         if (definition.Import?.Joins is null)
             yield break;
         if (plan.Self.Ports.Certificate is null)

@@ -64,7 +64,7 @@ internal sealed class BackupAdmin(Func<BackupTable?> schedule, ClusterNode node)
             ? new BackupKey(key.MasterKey, key.Bytes)
             : throw new AdminException(AdminFault.Refused, $"The snapshot needs the master key {request.MasterKey}, which node "
                 + $"{node.Node} does not have. Run the command with --encryption-key-file and the file that the rotation saved, "
-                + "which has that key and its successor.");
+                + "which has that key and its successor, or with --passphrase-file.");
     }
 
     private Task<BackupSchedule> StatusAsync(CancellationToken cancel)

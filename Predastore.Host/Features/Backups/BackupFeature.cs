@@ -7,6 +7,7 @@ using Predastore.Actors.Problems;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
 using Predastore.Host.Features.Events;
+using Predastore.Host.Plans;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Backups;
 using Predastore.Http.Replication;
@@ -38,7 +39,7 @@ internal sealed class BackupFeature : NodeFeature
         (_node, _meter, _started) = (context.Node, context.Meters.Create("Backups"), _time.GetUtcNow());
         _table = () => context.Membership.Backup;
         _create = table => new ScheduledBackup(
-            context.Plan, table, _node, context.Loggers.CreateLogger<ScheduledBackup>(), _time);
+            context.Plan, context.Membership, table, _node, context.Loggers.CreateLogger<ScheduledBackup>(), _time);
         _meter.CreateObservableGauge(
             "predastore.backup.age", () => _table() is null ? [new(0)] : Age(_time.GetUtcNow()), "s",
             "Age of the last complete scheduled backup.");
@@ -54,6 +55,7 @@ internal sealed class BackupFeature : NodeFeature
             => "Scheduled backups wait until the upgrade is finished: run 's3d admin upgrade finish'.",
         { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore or rollback: "
             + "run 's3d admin backup resume' if no other cluster uses the repository.",
+        { LastFault: KeyAdvice.NoBackup } => $"The first scheduled backup waits: {KeyAdvice.NoBackup}.",
         { LacksMigration: true } => "A migration has finished, and no backup has its objects yet: keep the source until one does."
             + (schedule.LastFault is { } fault ? $" The last attempt: {fault}." : ""),
         { State: BackupSchedule.Overdue, LastFault: { } fault } => $"{LastGoodOf(schedule)}: {fault}.",

@@ -29,12 +29,17 @@ internal sealed record BackupNote(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Unlisted { get; init; }
 
+    /// <summary>The master keys under the recovery passphrase; null if the store had none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? SealedKeys { get; init; }
+
     /// <summary>Describes a snapshot of a repository in the same terms.</summary>
     public static BackupNote Of(SnapshotManifest manifest) => new(
         1, manifest.Cluster, manifest.ClusterId, manifest.Began, manifest.Rows, manifest.FeatureLevel, manifest.Version,
         manifest.MasterKeys, new Volumes(0, []), new Volumes(manifest.DataBytes, []), manifest.Unreadable, manifest.Remote)
     {
         Unlisted = manifest.Unlisted.Count > 0 ? manifest.Unlisted : null,
+        SealedKeys = manifest.SealedKeys.IsEmpty ? null : manifest.SealedKeys.ToByteArray(),
     };
 
     /// <exception cref="StartupException">It cannot be read.</exception>

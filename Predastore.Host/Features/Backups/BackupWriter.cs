@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Predastore.Actors.Backups;
 using Predastore.Actors.Backups.Repositories;
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Recovery;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
@@ -22,6 +23,9 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
 
     private BackupItem? _lastUnreadable;
     private long _unreadable;
+
+    /// <inheritdoc cref="UnsealedKeysCheck"/>
+    public UnsealedKeysCheck? CheckKeys { get; init; }
 
     /// <summary>True if a full backup was started in a directory.</summary>
     public static bool IsIn(string directory) => Marks.Any(file => File.Exists(Path.Combine(directory, file)));
@@ -45,17 +49,24 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
     {
         CapturedMetadata moment = await cluster.CaptureAsync(cancel);
         using SnapshotFile snapshot = moment.Snapshot;
+        (var rows, ClusterStatus status) = (new BackupRows(snapshot), cluster.Status!);
+        string[] keys =
+        [
+            .. (status.MasterKeys?.Keys ?? []).Where(key => MasterKeyStates.IsNeeded(key.State)).Select(key => key.Id)
+                .Union(rows.MasterKeys()),
+        ];
+        byte[] sealedKeys = rows.FeatureLevel() >= Feature.RecoveryKey ? await cluster.SealKeysAsync(keys, cancel) : [];
+        if (sealedKeys is [])
+            CheckKeys?.Invoke(rows, keys, inherited: []);
         Volumes metadata = await CopyAsync(snapshot, cancel);
         if (!moment.ClusterFile.IsEmpty)
             await place.WriteAsync(ClusterFileName, moment.ClusterFile, cancel);
-        var rows = new BackupRows(snapshot);
         Volumes? data = withData ? await CopyAsync(cluster, rows, cancel) : null;
-        ClusterStatus status = cluster.Status!;
         var note = new BackupNote(1, status.Cluster, status.ClusterId ?? "", moment.Began, snapshot.Rows, status.FeatureLevel ?? 1, status.Version,
-            [.. (status.MasterKeys?.Keys ?? []).Where(key => MasterKeyStates.IsNeeded(key.State)).Select(key => key.Id)],
-            metadata, data, _unreadable, rows.CountRemote())
+            keys, metadata, data, _unreadable, rows.CountRemote())
         {
             Unlisted = rows.UnlistedBuckets() is [_, ..] unlisted ? unlisted : null,
+            SealedKeys = sealedKeys is [] ? null : sealedKeys,
         };
         await place.WriteAsync(BackupNote.FileName, JsonSerializer.SerializeToUtf8Bytes(note, BackupJson.Default.BackupNote), cancel);
         return note;

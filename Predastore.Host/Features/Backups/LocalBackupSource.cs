@@ -10,11 +10,13 @@ using Predastore.Http.Admin.Backups;
 namespace Predastore.Host.Features.Backups;
 
 /// <summary>The backup source of the schedule: it reads the cluster from inside one of its nodes.</summary>
-internal sealed class LocalBackupSource(NodePlan plan, ClusterNode node, Action<string> warn, TimeProvider time)
-    : IBackupSource
+internal sealed class LocalBackupSource(
+    NodePlan plan, ClusterNode node, string? recoveryKey, Action<string> warn, TimeProvider time) : IBackupSource
 {
     private readonly PieceFetcher _pieces = new(warn);
     private readonly BackupLease _lease = new((hold, _) => Task.FromResult(Hold(node, hold)), warn, time);
+
+    public string? RecoveryKey => recoveryKey;
 
     /// <summary>Runs a backup while this node holds back garbage collection.</summary>
     public Task<T> WithHoldAsync<T>(Func<CancellationToken, Task<T>> backup, CancellationToken cancel)
@@ -43,6 +45,9 @@ internal sealed class LocalBackupSource(NodePlan plan, ClusterNode node, Action<
 
     public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
         => Task.FromResult(RowsKey.Derive(node.Masters.Keys, null, salt.Span)!);
+
+    public Task<byte[]> SealKeysAsync(IReadOnlyList<string> ids, CancellationToken cancel)
+        => Task.FromResult(recoveryKey is null ? [] : node.Masters.Keys.Seal(Convert.FromBase64String(recoveryKey), ids));
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
         => _pieces.FetchAsync(item, piece, async () =>

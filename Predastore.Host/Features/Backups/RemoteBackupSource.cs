@@ -75,6 +75,9 @@ internal sealed class RemoteBackupSource(StatusTarget cluster, string? clusterFi
         }
     }
 
+    public Task<byte[]> SealKeysAsync(IReadOnlyList<string> ids, CancellationToken cancel)
+        => _session.AskAsync(BackupActions.SealedKeys, new SealRequest(ids), cancel);
+
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
     {
         var request = new BackupPiece(item.Row.ToByteArray(), item.Bucket.ToByteArray(), piece);

@@ -30,6 +30,16 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
     /// </summary>
     public long? MigratedMs { get; init; }
 
+    /// <summary>The recovery passphrase and the master key of the last finished backup; null without a passphrase.</summary>
+    public string? SealedFor { get; init; }
+
+    /// <summary>True if the schedule made backups before the operator accepted another repository.</summary>
+    public bool HasRunBefore { get; init; }
+
+    /// <summary>True until its first backup has finished.</summary>
+    [JsonIgnore]
+    public bool IsNew => Last is null && !HasRunBefore;
+
     /// <summary>What went wrong in the last attempt.</summary>
     public string? Fault { get; init => field = value?[..Math.Min(value.Length, FaultCharsMax)]; }
 

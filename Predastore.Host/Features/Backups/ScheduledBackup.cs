@@ -8,6 +8,7 @@ using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Plans;
 using Predastore.Shards;
+using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Features.Backups;
 
@@ -17,7 +18,7 @@ namespace Predastore.Host.Features.Backups;
 /// is detected before its first backup. Invariant: it prunes only after a successful backup and a second check of the ownership.
 /// </summary>
 internal sealed partial class ScheduledBackup(
-    NodePlan plan, BackupTable table, ClusterNode node, ILogger log, TimeProvider time)
+    NodePlan plan, IMembership membership, BackupTable table, ClusterNode node, ILogger log, TimeProvider time)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10), RetryInterval = TimeSpan.FromMinutes(5);
 
@@ -45,7 +46,7 @@ internal sealed partial class ScheduledBackup(
     public bool HasFailed => _failure is not null;
 
     private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
-        or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException;
+        or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException or MasterKeyException;
 
     private static string? WhyIncomplete(SnapshotManifest manifest) => manifest switch
     {
@@ -68,6 +69,13 @@ internal sealed partial class ScheduledBackup(
         ScheduleState state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel)
             ?? await ResetAsync(time.GetUtcNow(), round.Cancel);
         await ScheduleState.ForgetHoldAsync(node.Store, round.Cancel);
+        if (state.IsNew && !membership.CanRestoreBackups)
+        {
+            if (state.Fault != KeyAdvice.NoBackup)
+                await (state with { Fault = KeyAdvice.NoBackup }).WriteAsync(node.Store, round.Cancel);
+            return;
+        }
+
         string accepted = await ScheduleOwnership.AcceptedAsync(node.Store, round.Cancel);
         bool isRecent = HasRecentAttempt(accepted);
         if (isRecent && _failure is not null)
@@ -75,12 +83,17 @@ internal sealed partial class ScheduledBackup(
         MigrationSummary migrations = await MigrationSummary.ReadAsync(node.Store, round.Cancel);
         OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
         DateTimeOffset now = time.GetUtcNow();
-        bool isDue = state.DueAt(table, migrations, now) <= now || candidate.AcceptsLoss || HasFailed;
+        bool isDue = state.DueAt(table, migrations, now) <= now || candidate.AcceptsLoss || HasFailed
+            || (SealedFor(membership.RecoveryKey) is { } sealedFor && sealedFor != state.SealedFor);
         if (isRecent && !isDue)
             return;
         await AttemptAsync(
             state, candidate, migrations, isDue ? AttemptKind.Backup : AttemptKind.OwnershipCheck, accepted, round);
     }
+
+    // Only a backup brings a new master key under the passphrase, or the key under a new passphrase.
+    private string? SealedFor(string? recoveryKey)
+        => recoveryKey is null ? null : $"{recoveryKey} {MasterKey.NameOf(node.Masters.Keys.Current.Id)}";
 
     // A new 'backup accept' ends the wait.
     private bool HasRecentAttempt(string accepted) => _lastAttempt is { } last && last.Accepted == accepted
@@ -101,12 +114,16 @@ internal sealed partial class ScheduledBackup(
         try
         {
             using IRepositoryFiles files = RepositoryLocation.Open(table, time, isBackup ? Warn : static _ => { });
-            var cluster = new LocalBackupSource(plan, node, Warn, time);
+            var cluster = new LocalBackupSource(plan, node, membership.RecoveryKey, Warn, time);
             Repository repository = await _owner.OpenAsync(files, candidate, cluster, renews: isBackup, round.Cancel);
 
             // The accepted repository may lack the earlier backups.
             if (candidate.AcceptsLoss)
-                await (state = new ScheduleState(table.Repository, state.Since)).WriteAsync(node.Store, round.Cancel);
+            {
+                state = new ScheduleState(table.Repository, state.Since) { HasRunBefore = !state.IsNew };
+                await state.WriteAsync(node.Store, round.Cancel);
+            }
+
             if (isBackup)
                 await BackUpAsync(files, repository, cluster, state, migrations, round);
             _failure = null;
@@ -138,6 +155,7 @@ internal sealed partial class ScheduledBackup(
             OnProgress = (done, total) => round.Progress = new("copying data", Math.Min(1, done / (total + 1.0))),
             OnDamage = Warn,
         };
+        string? sealedFor = SealedFor(cluster.RecoveryKey);
         SnapshotManifest manifest = await cluster.WithHoldAsync(backup.RunAsync, round.Cancel);
 
         // A clone may have started during the backup. Then neither cluster may prune.
@@ -154,6 +172,7 @@ internal sealed partial class ScheduledBackup(
             LastGood = round.Fault is null ? manifest.Began : state.LastGood,
             MigratedMs = migrations.EndedMs,
             Snapshot = manifest.Number,
+            SealedFor = sealedFor,
             Fault = round.Fault,
         };
         await state.WriteAsync(node.Store, round.Cancel);

@@ -25,7 +25,8 @@ internal sealed class KeyFeature(NodeContext context) : NodeFeature
     public override S3EndpointOptions Configure(S3EndpointOptions gateway)
         => context.Plan.Settings.Has(NodeSetting.Vault) ? gateway with { Vault = VaultOf(context.Plan.Settings) } : gateway;
 
-    public override IEnumerable<AdminAction> Actions(Gate gate) => context.WithNames(new MasterKeyAdmin(context.Node).Actions());
+    public override IEnumerable<AdminAction> Actions(Gate gate)
+        => context.WithNames(new MasterKeyAdmin(context.Node, context.Membership).Actions());
 
     public override IEnumerable<Job> Jobs(S3Endpoint gateway)
     {

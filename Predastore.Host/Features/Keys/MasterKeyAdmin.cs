@@ -3,6 +3,7 @@ using Predastore.Actors.Client;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Operate;
+using Predastore.Host.Plans;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
@@ -11,7 +12,7 @@ using Predastore.Shards.Crypto;
 namespace Predastore.Host.Features.Keys;
 
 /// <summary>Master keys for the operator, who says when a new one is used.</summary>
-internal sealed class MasterKeyAdmin(ClusterNode node)
+internal sealed class MasterKeyAdmin(ClusterNode node, IMembership membership)
 {
     public IEnumerable<AdminAction> Actions() =>
     [
@@ -22,6 +23,7 @@ internal sealed class MasterKeyAdmin(ClusterNode node)
     private async Task<MasterKeyList> ListAsync(CancellationToken cancel)
     {
         (MasterKeyList keys, _) = await ReadAsync(cancel);
+        keys = keys with { HasPassphrase = membership.RecoveryKey is not null };
         return keys with { Message = keys.Message.Length > 0 ? keys.Message : "The cluster has one master key, "
             + "and all reachable nodes have it: there is nothing to do." };
     }

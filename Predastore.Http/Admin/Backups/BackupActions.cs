@@ -30,6 +30,11 @@ public static class BackupActions
         "Return the key that encrypts the metadata records of a snapshot in a repository. It cannot decrypt objects or secrets.")
     { Needs = ["admin:ExportBackup"] };
 
+    public static readonly AdminContract<SealRequest> SealedKeys = new(
+        "backup/sealed-keys", AdminEffect.Exports, BackupActionJson.Default.SealRequest,
+        "Return master keys that only the recovery passphrase can decrypt. Without a passphrase, the response is empty.")
+    { Needs = ["admin:ExportBackup"] };
+
     public static readonly AdminContract<RestoreChunk> Restore = new(
         "backup/restore", AdminEffect.Converges, BackupActionJson.Default.RestoreChunk,
         "Start restoring one object version from a snapshot. The response reports the outcome, or asks for more data.")
@@ -61,7 +66,7 @@ public static class BackupActions
     { Needs = ["admin:ManageBackups"], UnderLock = LockRule.Allowed, Examples = ["backup accept"] };
 
     internal static AdminContract[] All
-        => [Metadata, ClusterFile, Hold, Data, Key, Restore, RestoreData, Status, Snapshots, Resume, Accept];
+        => [Metadata, ClusterFile, Hold, Data, Key, SealedKeys, Restore, RestoreData, Status, Snapshots, Resume, Accept];
 }
 
 /// <summary>Identifies the key that encrypts the metadata records of a snapshot.</summary>
@@ -71,6 +76,10 @@ public sealed record BackupKeyRequest(ReadOnlyMemory<byte> Salt, string? MasterK
 
 /// <summary>The key of the rows of a snapshot, and the id of the master key that it is derived from.</summary>
 public sealed record BackupKey(string MasterKey, ReadOnlyMemory<byte> Key);
+
+/// <summary>The master keys that a backup needs.</summary>
+/// <param name="Keys">Their IDs; empty for the current key.</param>
+public sealed record SealRequest([property: JsonRequired] IReadOnlyList<string> Keys);
 
 /// <summary>One chunk of the stream that restores an object version.</summary>
 /// <param name="Id">Identifies the stream: the same for all chunks of a version.</param>
@@ -141,6 +150,7 @@ public sealed record BackupPiece(ReadOnlyMemory<byte> Row, ReadOnlyMemory<byte> 
 [JsonSerializable(typeof(BackupPiece))]
 [JsonSerializable(typeof(BackupKeyRequest))]
 [JsonSerializable(typeof(BackupKey))]
+[JsonSerializable(typeof(SealRequest))]
 [JsonSerializable(typeof(RestoreChunk))]
 [JsonSerializable(typeof(BackupSchedule))]
 [JsonSerializable(typeof(BackupSnapshots))]

@@ -28,8 +28,34 @@ public static class MasterKeyActions
         "Pass an encrypted change of the key files to each node. It is a step of `s3d admin master-key rotate`.")
     { Needs = ["admin:ManageMasterKeys"], UnderLock = LockRule.Allowed, MayChangeNothing = true };
 
-    internal static AdminContract[] All => [List, Use, Distribute];
+    public static readonly AdminContract<PassphraseChange, PassphraseState> Passphrase = new(
+        "master-key/passphrase", AdminEffect.Changes, MasterKeyJson.Default.PassphraseChange,
+        MasterKeyJson.Default.PassphraseState,
+        "Set, replace or remove the recovery passphrase, under which every new backup holds the master key.")
+    {
+        Needs = ["admin:ManageMasterKeys"],
+        UnderLock = LockRule.Allowed,
+        Examples =
+        [
+            "master-key passphrase --passphrase-file /dev/stdin --data-dir /mnt/disk1",
+            "master-key passphrase --off --data-dir /mnt/disk1",
+        ],
+    };
+
+    internal static AdminContract[] All => [List, Use, Distribute, Passphrase];
 }
+
+/// <summary>A change of the recovery passphrase. The passphrase itself is never sent.</summary>
+/// <param name="At">When the request was made. It is valid for 15 minutes.</param>
+/// <param name="Proof">Proves access to the master key.</param>
+/// <param name="RecoveryKey">The public key that the passphrase gives; empty to remove it.</param>
+public sealed record PassphraseChange(
+    [property: JsonRequired] DateTimeOffset At, [property: JsonRequired] string Proof,
+    ReadOnlyMemory<byte> RecoveryKey = default);
+
+/// <summary>Whether the store has a recovery passphrase.</summary>
+/// <param name="IsSet">True if new backups hold the master key under it.</param>
+public sealed record PassphraseState(bool IsSet);
 
 /// <summary>Selects a master key.</summary>
 /// <param name="Key">The key's id, 16 hex digits.</param>
@@ -43,6 +69,10 @@ public sealed record MasterKeyList
 
     /// <summary>The progress of a key rotation, and the next step.</summary>
     public required string Message { get; init; }
+
+    /// <summary>True if new backups hold the keys under a recovery passphrase. Only <c>master-key/list</c> says so.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HasPassphrase { get; init; }
 }
 
 /// <summary>One master key.</summary>
@@ -86,4 +116,6 @@ public static class MasterKeyStates
 [JsonSerializable(typeof(MasterKeyList))]
 [JsonSerializable(typeof(KeyDistribution))]
 [JsonSerializable(typeof(KeyHolders))]
+[JsonSerializable(typeof(PassphraseChange))]
+[JsonSerializable(typeof(PassphraseState))]
 public sealed partial class MasterKeyJson : JsonSerializerContext;

@@ -35,7 +35,7 @@ public static class SettingsActions
 
     public static readonly AdminContract<SavedKeys, SavedKeys> ConfirmSaved = new(
         "master-key/confirm-saved", AdminEffect.Changes, SettingsJson.Default.SavedKeys, SettingsJson.Default.SavedKeys,
-        "Confirm that a copy of the master key exists outside the cluster, which ends the reminder in the status.")
+        "Confirm that a copy of the master key exists outside the cluster. That allows backups, and ends the warning.")
     {
         Needs = ["admin:ManageMasterKeys"],
         UnderLock = LockRule.Allowed,

@@ -37,6 +37,8 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
 
     public byte MasterKey { get; set; } = 1;
 
+    public bool HasPassphrase { get; set; }
+
     public ulong Index { get; set; }
 
     /// <summary>When the last capture began. Each one adds a second.</summary>
@@ -117,6 +119,9 @@ internal sealed class ModelCluster(int seed = 1) : IBackupSource
 
     public Task<RowsKey> DeriveKeyAsync(ReadOnlyMemory<byte> salt, CancellationToken cancel)
         => Task.FromResult(KeyOf($"{MasterKey}", salt.Span));
+
+    public Task<byte[]> SealKeysAsync(IReadOnlyList<string> ids, CancellationToken cancel)
+        => Task.FromResult(HasPassphrase ? System.Text.Encoding.ASCII.GetBytes(string.Concat(ids)) : []);
 
     public Task<byte[]?> FetchAsync(BackupItem item, int piece, CancellationToken cancel)
     {

@@ -66,6 +66,28 @@ public sealed class RepositoryBackupSpecs
             () => new OpenSnapshot(repository, manifest, ModelCluster.KeyOf("1", manifest.Tables.Salt.Span)));
     }
 
+    [Fact]
+    public async Task Run_should_hold_its_keys_under_a_passphrase_or_have_them_checked()
+    {
+        List<string> checks = [];
+        Assert.Empty((await BackUpAsync()).SealedKeys);
+        await BackUpAsync();
+        Cluster.MasterKey = 2;
+        await BackUpAsync();
+        Cluster.HasPassphrase = true;
+        Assert.Equal("2", (await BackUpAsync()).SealedKeys.ToStringUtf8());
+        Cluster.HasPassphrase = false;
+        await BackUpAsync();
+
+        Assert.Equal(["1 after ", "1 after 1", "2 after 1", "2 after "], checks);
+
+        async Task<SnapshotManifest> BackUpAsync()
+            => await new RepositoryBackup(await _bench.OpenAsync(), Cluster, _bench.Files.Time)
+            {
+                CheckKeys = (_, needed, inherited) => checks.Add($"{string.Concat(needed)} after {string.Concat(inherited)}"),
+            }.RunAsync(default);
+    }
+
     [Theory]
     [InlineData("write packs/", 30)]
     [InlineData("write progress/", 12)]

@@ -50,6 +50,7 @@ public sealed class AdminMatrixSpecs(ITestOutputHelper output)
             "ann", "admin events set --name hook --kind webhook --address http://127.0.0.1:1/secret-path --skip-test");
         Assert.Contains("\"http://127.0.0.1:1\"", await TypeAsync("session", "admin events list --json"));
 
+        await server.Hosts.ConfirmKeyAsync();
         await TypeAsync("ann", $"admin backup --out {server["backup"]}");
         Assert.All(Directory.GetFiles(server["backup"]).Select(File.ReadAllText), text => Assert.DoesNotContain(
             ["confidential", OneServer.Password, matrix["ann"].Secret], secret => text.Contains(secret)));

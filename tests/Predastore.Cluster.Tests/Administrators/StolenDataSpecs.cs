@@ -17,6 +17,7 @@ public sealed class StolenDataSpecs : OneServerSpecs
     {
         await _server.StartAsync(_server["disks/d{1...3}"], "--encryption-key-file", _server["master.key"]);
         await FillAsync();
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.AskAsync("admin", "backup", "--out", _server["full"]);
         await _server.AskAsync("admin", "backup", "--repository", _server["repository"]);
         await _server.Process.KillAsync();

@@ -19,6 +19,7 @@ public sealed class WriteRouteSpecs(ServerPair servers, ITestOutputHelper output
         await target.TypeAsync($"admin move start --remote old --no-users {migrated}");
         await target.TypeAsync($"admin move cut --remote old {migrated}");
         await target.TypeAsync($"admin move finish --remote old --wait {migrated}");
+        await target.Hosts.ConfirmKeyAsync();
         await target.TypeAsync($"admin backup --repository {target["repository"]}");
         foreach (RouteScenario one in scenarios)
         {

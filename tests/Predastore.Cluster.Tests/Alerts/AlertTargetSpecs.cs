@@ -82,6 +82,7 @@ public sealed class AlertTargetSpecs(ITestOutputHelper output)
                 "Remove the alert target bus", (await admin.TryAdminAsync("events", "remove", "--name", "bus")).Error);
             await hosts.AdminAsync(
                 1, "master-key", "rotate", "--save-to", hosts.PathOf("new.key"), "--data-dir", hosts.Files.Drive(1));
+            await hosts.ConfirmKeyAsync();
 
             hook.FailingPath = SecretPath;
             await hosts.KillAsync(3);

@@ -156,6 +156,7 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
     {
         await Hosts.ReadyAsync(1);
         await Hosts.WaitLevelAsync();
+        await Hosts.ConfirmKeyAsync();
         return await Pager.ConnectAsync(Hosts, output);
     }
 

@@ -20,6 +20,7 @@ public sealed class CompressedBackupSpecs : IDisposable
         await _server.StartAsync(disks);
         using AmazonS3Client s3 = _server.Client();
         await TextObjects.WriteAsync(s3, Bucket);
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --repository {repository}");
         long bytes = new DirectoryInfo(repository).GetFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
         Assert.InRange(bytes, TextObjects.Bytes / 10, TextObjects.Bytes / 3);

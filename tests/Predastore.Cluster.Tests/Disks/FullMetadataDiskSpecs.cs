@@ -14,6 +14,7 @@ public sealed class FullMetadataDiskSpecs
         using var server = new OneServer();
         SmallDisk ssd = server.Mount("ssd", DiskCluster.DiskBytes);
         await server.StartAsync(server["data"], "--metadata-dir", server["ssd"]);
+        await server.Hosts.ConfirmKeyAsync();
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync("data");
 

@@ -147,6 +147,7 @@ public sealed class ServerFromDisksSpecs : OneServerSpecs
     public async Task Mistaken_restore_of_a_backup_should_be_undone()
     {
         await StartAsync();
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --metadata-only --out {_server["monday"]}");
         await PutAndStopAsync();
         string[] original = Copies;

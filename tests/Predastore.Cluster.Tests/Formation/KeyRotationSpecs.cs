@@ -21,6 +21,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
     {
         Array.ForEach([1, 2, 3], Start);
         await _hosts.SettledAsync(1, nodes: 3);
+        await _hosts.ConfirmKeyAsync();
         await RefusedAsync("--data-dir", "backup", "schedule", "--repository", _hosts.PathOf("backups"));
         Assert.Contains("last good backup", await RunAsync([.. Schedule, "--repository", _hosts.PathOf("backups")]));
         await _hosts[3].KillAsync();
@@ -62,6 +63,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         string[] disks = [_hosts.Data(1), _hosts.Data(2)], repository = ["--repository", _hosts.PathOf("backups")];
         _hosts.Start(1, disks);
         await _hosts.ReadyAsync(1);
+        await _hosts.ConfirmKeyAsync();
         await RefusedAsync("has other files", [.. Schedule, "--repository", _hosts.Data(2)]);
         Assert.Contains("+ [backup] every = \"6h\"", await RunAsync([.. Schedule, .. repository, "--every", "6h"]));
         await RefusedAsync("needs access to a host", ["backup", "schedule", .. repository, "--every", "30d"]);
@@ -84,6 +86,7 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
         _hosts.Start(1, [.. disks, "--config", _hosts.PathOf("own.toml")]);
         await _hosts.ReadyAsync(1);
         AssertOnlyNewKey(1, 2);
+        await _hosts.ConfirmKeyAsync();
         await RefusedAsync("own.toml on node 1 overrides it", [.. Schedule, .. repository]);
     }
 

@@ -50,6 +50,7 @@ public sealed class RecoverSpecs : HostsSpecs
     public async Task Last_host_should_admit_the_replacements_of_the_first_two()
     {
         await FormAsync(1, 2, 3);
+        await _hosts.ConfirmKeyAsync();
         await _hosts.AdminAsync(3, "backup", "--repository", _hosts.PathOf("backups"));
         string key = await _hosts.AdminAsync(3, "user", "add", "--name", "ann");
         await Task.WhenAll(_hosts.WipeAsync(1), _hosts.WipeAsync(2));
@@ -81,6 +82,7 @@ public sealed class RecoverSpecs : HostsSpecs
     public async Task Backup_should_become_a_separate_cluster_on_other_hosts()
     {
         await FormAsync(1, 2);
+        await _hosts.ConfirmKeyAsync();
         await _hosts.AdminAsync(1, "backup", "--out", _hosts.PathOf("backup"));
         string[] backup = ["--from", _hosts.PathOf("backup"), "--encryption-key-file", _hosts.Own(1, "master.key")];
         Assert.Contains($"node 2 ({_hosts.Address(2)}, 1 disk)", await RecoverAsync(5, exit: 2, backup));

@@ -33,6 +33,10 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         }
 
         await _hosts.SettledAsync(3, nodes: 3);
+        await _hosts.StatusAsync(3, status => status.Warns("confirm-saved"));
+        File.Copy(_hosts.Own(2, "master.key"), _hosts.PathOf("saved.key"));
+        await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
+        await _hosts.StatusAsync(3, status => status.Warnings.Count == 0);
         Assert.Contains("21600", await _hosts.AdminAsync(3, "backup", "status", "--json"));
         string shared = await _hosts.AdminAsync(3, "settings", "show");
         Assert.Contains("cors_origins = []", shared);
@@ -42,10 +46,6 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         await _hosts.SettledAsync(3, nodes: 3);
         Assert.Contains("7200", await _hosts.AdminAsync(3, "backup", "status", "--json"));
 
-        await _hosts.StatusAsync(3, status => status.Warns("confirm-saved"));
-        File.Copy(_hosts.Own(2, "master.key"), _hosts.PathOf("saved.key"));
-        await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
-        await _hosts.StatusAsync(3, status => status.Warnings.Count == 0);
         string audit = await _hosts.AdminAsync(3, "audit", "--json");
         Assert.All(["join cluster", "settings/set", "master-key/confirm-saved"], action => Assert.Contains(action, audit));
 
@@ -75,6 +75,7 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         Array.ForEach([1, 2], host => _hosts.Start(host, _hosts.Line(1, 2)));
         await _hosts.ReadyAsync(1, 2);
         await _load.WriteAsync(20, _hosts.Client(1));
+        await _hosts.ConfirmKeyAsync();
         await _hosts.AdminAsync(1, "backup", "--repository", _hosts.PathOf("backups"));
 
         string[] from = ["--from", _hosts.PathOf("backups"), "--encryption-key-file", key];

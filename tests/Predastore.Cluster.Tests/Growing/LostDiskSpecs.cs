@@ -82,6 +82,7 @@ public sealed class LostDiskSpecs : OneServerSpecs
     private async Task StartServerAsync()
     {
         await _server.StartAsync(_server["d{1...4}"]);
+        await _server.Hosts.ConfirmKeyAsync();
         _load.Use(_server.Client());
     }
 

@@ -82,10 +82,7 @@ internal sealed class Administrator(ServerHosts cluster)
         (int data, int parity) = (cluster.Shape.Data, cluster.Shape.Parity);
         if ((await cluster.StatusAsync()).Ring is var ring && (ring.Data, ring.Parity) != (data, parity))
             await AdminAsync("erasure", "set", "--data", $"{data}", "--parity", $"{parity}", "--allow-reduced-redundancy");
-        if (cluster.Shape.Nodes == 1)
-            return;
-        File.Copy(cluster.Files.KeyFile, cluster.Files["saved.key"]);
-        await AdminAsync("master-key", "confirm-saved", "--file", cluster.Files["saved.key"]);
+        await cluster.ConfirmKeyAsync();
     }
 
     /// <summary>Puts a new master key in force, and returns its file.</summary>

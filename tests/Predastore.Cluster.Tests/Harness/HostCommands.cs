@@ -1,4 +1,7 @@
 using System.Text.RegularExpressions;
+using Predastore.Host.Config;
+using Predastore.Http.Admin.MasterKeys;
+using Predastore.Http.Admin.SharedSettings;
 
 namespace Predastore.Cluster.Tests.Harness;
 
@@ -19,6 +22,24 @@ internal static class HostCommands
 
     public static Task<string> AdminAsync(this ServerHosts hosts, int host, params string[] words)
         => hosts.RunAsync(["admin", .. words, .. hosts.Admin.TargetOf(host)]);
+
+    /// <summary>Says that the master key is saved, which allows backups and ends the warning.</summary>
+    public static Task ConfirmKeyAsync(this ServerHosts hosts) => Wait.UntilAsync(
+        async () =>
+        {
+            try
+            {
+                MasterKeyList list = await hosts.Admin.CallAsync(MasterKeyActions.List, new());
+                await hosts.Admin.CallAsync(SettingsActions.ConfirmSaved, new([.. list.Keys.Select(key => key.Id)]));
+                return true;
+            }
+            catch (StartupException error) when (error.Message.Contains("upgrade is not finished", StringComparison.Ordinal))
+            {
+                // A new store serves before it has raised its feature level.
+                return false;
+            }
+        },
+        ServerHosts.Limit, "the master key is confirmed");
 
     /// <summary>Starts a host that must exit with a message, and must not get the master key.</summary>
     public static async Task RefusedAsync(

@@ -136,6 +136,9 @@ public sealed class ServerHosts : IDisposable
 
     public string PathOf(string name) => Path.Combine(_folder.Path, name);
 
+    /// <summary>Creates a directory of <see cref="PathOf"/> that does not fail together with the others.</summary>
+    public void PutOnOtherDrive(string name) => Keep(new OtherDrive(PathOf(name)));
+
     public string Data(int host) => PathOf($"host{host}");
 
     public string Own(int host, string name) => Path.Combine(Data(host), "_predastore", name);

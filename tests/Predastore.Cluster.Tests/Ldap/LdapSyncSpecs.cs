@@ -20,6 +20,7 @@ public sealed class LdapSyncSpecs : SlapdSpecs
     {
         await SetAsync($"{Plain} {Searches.Replace("(uid=%s)", "(&(uid=%s)(!(title=gone)))")} --sync-interval 1s");
         AWSCredentials key = await Store.AddKeyAsync("ldap:alice"), other = await Store.AddKeyAsync("ldap:bob");
+        await Store.Hosts.ConfirmKeyAsync();
         await AdminAsync($"backup --out {Store["backup"]}");
         (string Dn, string Verb, string Attribute, string Value)[] changes =
             [(Alice, "add", Lock, ForGood), (Alice, "add", "title", "gone"), (Slapd.Developers, "delete", "member", Alice)];

@@ -33,6 +33,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
                 },
             };
             const string Place = "s3://backups/mö nday/00:00+1";
+            await cluster.ConfirmKeyAsync();
             await admin.AdminAsync("backup", "--out", Place);
             Assert.Contains("overwrites nothing", (await admin.TryAdminAsync("backup", "--out", Place)).Error);
             Assert.Contains("NoSuchBucket", (await admin.TryAdminAsync("backup", "--out", "s3://nowhere/a")).Error);
@@ -102,6 +103,7 @@ public sealed class BackupSpecs(ITestOutputHelper output)
             Administrator admin = cluster.Admin;
             (string full, string metadata) = (cluster.Files["full"], cluster.Files["metadata"]);
             ObjectSet objects = await FillAsync(cluster, 10);
+            await cluster.ConfirmKeyAsync();
             await WaitForAsync("The last good backup is from");
             await admin.AdminAsync("backup", "--repository", full);
             await admin.AdminAsync("backup", "--out", metadata, "--metadata-only");

@@ -23,6 +23,7 @@ public sealed class RecoverySpecs(ITestOutputHelper output)
             await s3.PutBucketAsync(ObjectSet.Bucket);
             await Task.WhenAll(Enumerable.Range(0, 20).Select(number => objects.PutAsync(s3, number)));
             await admin.ChangeMasterKeyAsync();
+            await cluster.ConfirmKeyAsync();
             await admin.AdminAsync("backup", "--metadata-only", "--out", cluster.Files["backup"]);
             await Task.WhenAll(Enumerable.Range(20, 20).Select(number => objects.PutAsync(s3, number)));
 

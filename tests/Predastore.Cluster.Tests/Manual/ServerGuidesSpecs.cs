@@ -40,7 +40,7 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         string banner = await _page.WaitForAsync("cat host1.log", "aws s3 mb");
         Assert.Contains($"AWS_ENDPOINT_URL=https://{TlsHosts.Name}:9000 ", banner);
         await _page.RunAsync("--tls-cert");
-        Assert.Contains("health: ok", await _page.RunAsync("systemctl enable"));
+        Assert.Contains("master key is not saved", await _page.RunAsync("systemctl enable"));
 
         await _page.RunAsync("s3.disk_reserve");
         await _page.WaitForAsync("s3d admin settings show --json", "\"needsRestart\": false");
@@ -79,7 +79,11 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
             head -c 300000 /dev/urandom > cat.jpg
             {Photo()} --upload-file cat.jpg
             """);
+        await _page.RunAsync("master-key export");
         await _page.RunAsync("confirm-saved");
+        await _page.WaitForAsync("s3d status", "health: ok");
+        await _page.TypeAsync("echo 'six random words of the guide' > passphrase.txt");
+        await _page.RunAsync("master-key passphrase");
         await _page.RunAsync("backup schedule");
         await _page.RunAsync("backup verify");
         await _page.RunAsync("s3d admin backup --repository");

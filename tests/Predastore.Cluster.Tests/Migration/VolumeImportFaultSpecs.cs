@@ -35,6 +35,7 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
 
         await RequireUnavailableAsync();
         await Server.WaitForAsync("admin migrate report", "block 1 does not match its bitrot checksum");
+        await Server.Hosts.ConfirmKeyAsync();
         Assert.Contains("incomplete", await Server.TypeAsync($"admin backup --out {Server["backup"]}"));
         Assert.Contains(Flag, await Server.TypeAsync("admin migrate start --remote minio-volume", exit: null));
         Assert.Contains(Flag, await Server.TypeAsync("admin remote set --name minio-volume --deletes", exit: null));

@@ -62,6 +62,7 @@ public sealed class RewindLockSpecs(ITestOutputHelper output)
         master-key/use {"key": "0123456789abcdef"}
         master-key/distribute {"envelopes": [{"node": 1, "publicKey": "AAAA", "ciphertext": "AAAA"}]}
         master-key/confirm-saved {"keys": []}
+        master-key/passphrase {"at": "2027-01-01T00:00:00Z", "proof": "00"}
         code/set {"data": 3, "parity": 0}
         storage/drain storage/remove storage/renew storage/add storage/scrub {"ids": [1, 2, 3]}
         storage/replace {"old": 1, "by": 2}

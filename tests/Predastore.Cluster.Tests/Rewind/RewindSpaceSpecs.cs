@@ -30,6 +30,7 @@ public sealed class RewindSpaceSpecs(ITestOutputHelper output)
         using var server = new OneServer();
         SmallDisk disk = server.Mount("d", DiskCluster.DiskBytes);
         await server.StartAsync(server["d"]);
+        await server.Hosts.ConfirmKeyAsync();
         Assert.Contains("kept for 24 hours; turn it off with 's3d admin rewind set --default --keep 0'", server.Process.Tail);
         using AmazonS3Client s3 = server.Client();
         await s3.PutBucketAsync(Bucket);

@@ -29,6 +29,7 @@ public sealed class HistoryRecoverySpecs : OneServerSpecs
             await s3.DeleteBucketAsync(Bucket);
         }
 
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --metadata-only --out {_server["backup"]}");
         await Wait.UntilAsync(
             () => Directory.GetFiles(Data, "manifest", SearchOption.AllDirectories).Length >= 2,

@@ -51,6 +51,7 @@ public sealed class ManyObjectsSpecs(ITestOutputHelper output)
             await FillAsync(cluster, 0, Objects);
             Administrator admin = cluster.Admin;
             string repository = cluster.Files["repository"];
+            await cluster.ConfirmKeyAsync();
             var watch = Stopwatch.StartNew();
             await admin.AdminAsync("backup", "--repository", repository);
             output.WriteLine($"the backup took {watch.Elapsed.TotalSeconds:0} s");

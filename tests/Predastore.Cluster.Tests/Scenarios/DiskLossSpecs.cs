@@ -30,6 +30,7 @@ public sealed class DiskLossSpecs : OneServerSpecs
         File.WriteAllText(_server.Variables["S3D_HOCON"] = _server["node.conf"], "predastore.alert-delay = 1s");
         await using AlertHook hook = await AlertHook.StartAsync(hosts.Network.Host(254));
         await StartAsync();
+        await hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin alert add --name hook --kind webhook --address {hook.Url}/alerts");
         _server.Logs.ExpectDiskErrors();
 

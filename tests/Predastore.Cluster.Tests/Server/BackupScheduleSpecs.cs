@@ -23,6 +23,7 @@ public sealed class BackupScheduleSpecs : IDisposable
         await Task.WhenAll(_source.StartAsync(_source["d"]), _server.StartAsync(_server["d"]));
         using (AmazonS3Client s3 = _source.Client())
             await new ObjectSet(10, 300_000, isMixed: true).PutAllAsync([s3]);
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.AddRemoteAsync("old", _source.Url);
         await _server.TypeAsync("admin move start --remote old --no-users --bytes-per-second 1KiB");
         await _server.WaitForAsync($"admin backup --repository {_server["manual"]}", "The backup is incomplete");

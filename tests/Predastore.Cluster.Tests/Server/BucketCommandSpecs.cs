@@ -13,6 +13,7 @@ public sealed class BucketCommandSpecs : OneServerSpecs
     {
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'store'\nevery = '31d'\n");
         await _server.StartAsync(_server["d"], "--config", _server["more.toml"]);
+        await _server.Hosts.ConfirmKeyAsync();
         using AmazonS3Client s3 = _server.Client();
 
         await CreateAsync(s3);

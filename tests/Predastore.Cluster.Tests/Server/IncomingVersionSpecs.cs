@@ -68,6 +68,7 @@ public sealed class IncomingVersionSpecs : IDisposable
             new() { BucketName = "closed", PublicAccessBlockConfiguration = new() { IgnorePublicAcls = true } });
         await s3.PutPublicAccessBlockAsync(
             new() { BucketName = "blocking", PublicAccessBlockConfiguration = new() { BlockPublicAcls = true } });
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --repository {_server["repository"]}");
 
         foreach ((string from, string to) in ((string, string)[])[("closed", "plain"), ("open", "blocking"), ("open", "owned")])

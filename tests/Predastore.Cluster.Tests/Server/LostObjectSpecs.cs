@@ -19,6 +19,7 @@ public sealed class LostObjectSpecs : OneServerSpecs
     {
         string backup = $"admin backup --repository {_server["repository"]}";
         await _server.StartAsync(_server["d"]);
+        await _server.Hosts.ConfirmKeyAsync();
         using (AmazonS3Client s3 = _server.Client())
         {
             await s3.PutBucketAsync("photos");
@@ -75,6 +76,7 @@ public sealed class LostObjectSpecs : OneServerSpecs
         using AmazonS3Client s3 = _server.Client();
         await s3.PutBucketAsync("photos");
         await s3.PutNoiseAsync("photos", "old", Large);
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --repository {repository}");
         await s3.CopyObjectAsync("photos", "old", "photos", "new");
         await s3.DeleteObjectAsync("photos", "old");

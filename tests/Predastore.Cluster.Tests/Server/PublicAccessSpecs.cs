@@ -51,6 +51,7 @@ public sealed class PublicAccessSpecs : OneServerSpecs
         _server.Variables["S3D_PUBLIC_ACLS"] = "ignore";
         await _server.StartAsync(_server["data"]);
         Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/photos/k"));
+        await _server.Hosts.ConfirmKeyAsync();
         await AdminAsync("backup --out", _server["backup"]);
         Assert.Equal(0, await _server.Process.TerminateAsync());
         _server.Variables.Remove("S3D_PUBLIC_ACLS");

@@ -20,6 +20,7 @@ public sealed class RepositorySpecs : OneServerSpecs
             "[s3]\ncustomer_keys_over_http = true\n[backup]\nrepository = 'repository'\nevery = '31d'\nkeep_last = 9\n");
         _server.Variables["S3D_BUCKETS"] = "kept,plain,other";
         await _server.StartAsync(_server["d{1...3}"], "--config", _server["more.toml"]);
+        await _server.Hosts.ConfirmKeyAsync();
         using AmazonS3Client s3 = _server.Client();
         await FillAsync(s3, hook);
         string[] before = await PictureAsync(s3, "kept");
@@ -85,6 +86,7 @@ public sealed class RepositorySpecs : OneServerSpecs
         string id = (await s3.CopyObjectAsync("plain", "one", "locked", "one")).VersionId;
         await s3.PutObjectLegalHoldAsync(new() { BucketName = "locked", Key = "one", LegalHold = new() { Status = "ON" } });
         string[] before = await AllAsync(), place = ["--repository", _server["repository"]];
+        await _server.Hosts.ConfirmKeyAsync();
         await AskAsync($"admin backup --repository {place[1]}");
 
         // All but the first part, which the repair must skip.

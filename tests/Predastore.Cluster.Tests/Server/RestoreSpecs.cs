@@ -20,6 +20,7 @@ public sealed class RestoreSpecs : IDisposable
     public async Task Restore_should_refill_lost_and_damaged_shards_and_be_repeatable()
     {
         await FillAsync();
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --out {_server["monday"]}");
         Assert.Contains("already exists", await _server.TypeAsync($"admin backup --out {_server["monday"]}", 2));
         await _server.TypeAsync($"admin backup --repository {_server["repository"]}");
@@ -58,6 +59,7 @@ public sealed class RestoreSpecs : IDisposable
     public async Task Restore_of_metadata_from_before_a_change_of_the_scheme_should_list_the_lost_objects()
     {
         await FillAsync();
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --out {_server["before"]} --metadata-only");
         Assert.Contains("metadata-only backups become useless", await _server.TypeAsync("admin code set --data 1 --parity 2"));
         await _server.WaitForAsync("admin code show", "All objects use this scheme");

@@ -20,6 +20,7 @@ public sealed class SavedKeySpecs : OneServerSpecs
         using AmazonS3Client s3 = _server.Client();
         await s3.PutObjectAsync(new() { BucketName = "kept", Key = "small", ContentBody = "x" });
         await s3.PutObjectAsync(new() { BucketName = "kept", Key = "large", ContentBody = Large });
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.TypeAsync($"admin backup --repository {_server["backups"]}");
         File.Copy(live, old);
         await _server.TypeAsync($"admin master-key rotate --save-to {saved} --data-dir {_server["d"]}");

@@ -43,6 +43,7 @@ public sealed class ServerSpecs(ITestOutputHelper output) : OneServerSpecs
         await AllAreThereAsync();
 
         (_server.Variables["S3D_ROOT_USER"], _server.Variables["S3D_ROOT_PASSWORD"]) = (user, password);
+        await _server.Hosts.ConfirmKeyAsync();
         await _server.AskAsync("admin", "backup", "--out", _server["backup"]);
         Assert.Equal(0, await _server.Process.TerminateAsync());
         string[] master = ["--encryption-key-file", _server["new/d1/_predastore/master.key"]];

@@ -16,6 +16,7 @@ public sealed class SettingsCommandSpecs : IDisposable
     public async Task Set_should_refuse_a_stale_export_ask_before_it_removes_a_table_and_audit_the_difference()
     {
         await _server.StartAsync(_server["d"]);
+        await _server.Hosts.ConfirmKeyAsync();
         await File.WriteAllTextAsync(_server["stale"], await _server.TypeAsync(Show) + "[s3]\n");
         Assert.Contains("+ [backup] every = \"6h\"", await SetAsync($"backup.repository={_server["backups"]} backup.every=6h"));
         string export = await _server.TypeAsync(Show);

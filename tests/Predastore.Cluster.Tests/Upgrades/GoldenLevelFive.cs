@@ -23,6 +23,7 @@ internal sealed class GoldenLevelFive(ServerHosts hosts) : IDisposable
     public async Task FillAsync()
     {
         await FillObjectsAsync();
+        await hosts.ConfirmKeyAsync();
         await AdminAsync("backup --repository", Repository);
         Assert.InRange(GoldenArchive.FilesOf(Repository).Sum(file => new FileInfo(file).Length), 1, RepositoryBytesMax);
 

@@ -60,6 +60,7 @@ public sealed class GoldenServerSpecs : OneServerSpecs
         await s3.PutBucketAsync(Bucket);
         await s3.PutBucketVersioningAsync(
             new() { BucketName = Bucket, VersioningConfig = new() { Status = VersionStatus.Enabled } });
+        await _server.Hosts.ConfirmKeyAsync();
 
         // The second snapshot of the repository is a difference. The sizes are stored inline, as copies, and erasure-coded.
         foreach (char filling in "ab")

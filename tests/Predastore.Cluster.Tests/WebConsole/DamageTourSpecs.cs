@@ -13,6 +13,7 @@ public sealed class DamageTourSpecs(ITestOutputHelper output) : OneServerSpecs
     {
         Tour.RequireBrowser();
         await _server.StartAsync(_server["data"]);
+        await _server.Hosts.ConfirmKeyAsync();
         using AmazonS3Client s3 = _server.Client();
         await s3.PutBucketAsync("photos");
         await Parallel.ForEachAsync(

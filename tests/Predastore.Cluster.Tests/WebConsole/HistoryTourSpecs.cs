@@ -23,6 +23,7 @@ public sealed class HistoryTourSpecs(ITestOutputHelper output)
         using var server = new OneServer();
         await File.WriteAllTextAsync(server.Variables["S3D_HOCON"] = server["node.conf"], "predastore.alert-delay = 6s");
         await server.StartAsync(server["data"]);
+        await server.Hosts.ConfirmKeyAsync();
         long usable = (await server.Hosts.StatusAsync(1, status => status.Space is not null)).Space!.UsableBytes;
         await server.Hosts.WaitLevelAsync();
         await server.Hosts.StopAsync(1);

@@ -13,6 +13,7 @@ public sealed class ProblemTourSpecs(ITestOutputHelper output)
         Tour.RequireBrowser();
         using var server = new OneServer();
         await server.StartAsync(server["disk1"], server["disk2"], server["disk3"]);
+        await server.Hosts.ConfirmKeyAsync();
 
         await Tour.PlayAsync("tour-problems.mjs", server, output);
     }

@@ -55,6 +55,7 @@ public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposa
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'backups'\nevery = '31d'\n");
         await Task.WhenAll(
             primary.StartAsync(primary["data"]), _server.StartAsync(_server["data"], "--config", _server["more.toml"]));
+        await _server.Hosts.ConfirmKeyAsync();
         Match key = ReplicationKey().Match(await _server.TypeAsync("admin remote accept --name main --site"));
         await primary.AddRemoteAsync("dr", _server.Url, key.Groups[1].Value, key.Groups[2].Value);
         await primary.TypeAsync($"admin site join --remote dr --address {primary.Url} --plain-http");

@@ -17,6 +17,7 @@ public sealed class RoleTourSpecs(ITestOutputHelper output)
         foreach ((string name, string value) in directory.Variables)
             server.Variables[name] = value;
         await server.StartAsync(server["data"]);
+        await server.Hosts.ConfirmKeyAsync();
 
         await Tour.PlayAsync("tour-roles.mjs", server, output);
     }

@@ -61,8 +61,8 @@ public sealed class CompatibilitySpecs
 
         Assert.Equal(
             [
-                "grow finish", "restore cluster-file", "restore from-disks", "restore list-copies", "restore metadata",
-                "restore node", "restore object", "restore server",
+                "grow finish", "restore cluster-file", "restore from-disks", "restore list-copies", "restore master-key",
+                "restore metadata", "restore node", "restore object", "restore server",
             ],
             found.Order(StringComparer.Ordinal));
 

@@ -23,7 +23,7 @@ internal sealed class DamageCommands(CommandContext context)
     private readonly Option<bool> _yes = CommonOptions.Yes();
     private readonly Option<string?> _at = RepositoryOptions.At();
     private readonly Option<string> _from = RepositoryOptions.Location("--from");
-    private readonly SnapshotKeyOption _keyFiles = new();
+    private readonly SnapshotKeyOptions _keys = new(context, SnapshotKeyOptions.AfterRotation);
     private readonly Option<bool> _fromReplica =
         CommonOptions.Switch("--from-replica", "Read the data from the standby site, or from a replication target.");
 
@@ -33,7 +33,7 @@ internal sealed class DamageCommands(CommandContext context)
     {
         _from.Required = false;
         Command restore = AdminDialog.Command(
-            context, "restore", DamageActions.Restore, [_from, _at, _keyFiles, _fromReplica], RestoreAsync);
+            context, "restore", DamageActions.Restore, [_from, _at, _keys.Files, _keys.Passphrase, _fromReplica], RestoreAsync);
         restore.Description = "Restore the data of lost objects from a backup or a replica. They keep their version IDs.";
         return new Command("damage", "List damaged and lost objects, and restore lost ones or give them up.")
         {
@@ -74,8 +74,8 @@ internal sealed class DamageCommands(CommandContext context)
         (string? location, string? at) = (flags.GetValue(_from), flags.GetValue(_at));
         if (location is null != flags.GetValue(_fromReplica) || (location is null && at is not null))
             throw new StartupException("give either --from REPOSITORY, with or without --at, or --from-replica", ExitCode.Usage);
-        if (location is null && flags.GetValue(_keyFiles) is [_, ..])
-            throw new StartupException("--encryption-key-file needs --from REPOSITORY", ExitCode.Usage);
+        if (location is null && _keys.AreGiven(flags))
+            throw new StartupException("--encryption-key-file and --passphrase-file need --from REPOSITORY", ExitCode.Usage);
         var client = new DamageClient(cluster, context.Time);
         DamageQuery lost = DamageClient.LostIn(request);
         if (location is null)
@@ -83,7 +83,7 @@ internal sealed class DamageCommands(CommandContext context)
         return (ExitCode)await RepositoryOptions.UseAsync(context, location, async repository =>
         {
             SnapshotManifest manifest = await repository.FindAsync(at, cancel);
-            using MasterKeys? saved = _keyFiles.Load(flags);
+            using MasterKeys? saved = await _keys.LoadAsync(flags, repository, manifest.Name, cluster, cancel);
             using var sender = new VersionSender(cluster, context.Time, saved);
             return await FinishAsync(
                 LostObjectRestorer.RunAsync(sender, repository, manifest, client.ObjectsAsync(lost, cancel), cancel));

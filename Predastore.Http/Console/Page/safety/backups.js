@@ -38,7 +38,7 @@ export async function backupsView({ signal, reload }) {
   const backups = await readBackups(signal);
   return [
     heading('Backups', {
-      about: 'A backup has all objects, users and settings, but not the master key. Keep a copy of that key elsewhere.',
+      about: 'A backup has all objects, users and settings. To restore it, you need the master key or the recovery passphrase.',
       actions: button('Refresh', reload, { picture: 'refresh' }),
     }),
     checkCard('Status', backupCheck(backups, Date.now())),
@@ -47,6 +47,7 @@ export async function backupsView({ signal, reload }) {
 }
 
 const setupCard = () => card('Set up backups', null, el('div.padded.stack', {},
+  copyField('Command that saves the master key first', 's3d admin master-key export --out FILE --data-dir DIR'),
   copyField('Command for daily backups', EXAMPLE),
   el('p.hint', {}, 'Run it on a host, with a data directory or ', el('code', {}, '--encryption-key-file'),
     '. Put the repository on another machine: a mounted directory, or a bucket of another S3 store.'),

@@ -144,7 +144,7 @@ export function backupCheck({ schedule, snapshots, problem }, nowMs) {
   if (schedule.lacksMigration) {
     return check('warn', 'incomplete', `${text} It lacks migrated objects.`, 'Keep the migration source until the next backup.');
   }
-  const step = 'Verify the repository with your own copy of the master key, which no backup contains.';
+  const step = 'Verify the repository with your own copy of the master key, or with the recovery passphrase.';
   if (!verified) return check('warn', 'not verified', `${text} No snapshot has a recorded verification.`, step, VERIFY);
   if (Math.abs(nowMs - Date.parse(verified.began)) > VERIFIED_DAYS_MAX * 86_400_000) {
     return check('warn', 'verified long ago', text, step, VERIFY);

@@ -45,10 +45,7 @@ export async function safetyView({ signal, reload }) {
     el('div.halves', {}, protections.map(({ title, against, view, link }, index) => checkCard(title, checks[index],
       el('p.hint', {}, `Needed to survive ${against}. `, el('a.link', { href: href(view) }, link))))),
     notice('warn', 'key', el('strong', {}, 'Keep a copy of the master key on another machine. '),
-      'It encrypts all objects and backups, no backup contains it, and this page cannot check your copy. ',
-      status.json().startedAs === 'cluster-file' ? 'It is the file that --encryption-key-file names.' : [
-        'Unless you gave --encryption-key-file, it is ', el('code', {}, '_predastore/master.key'),
-        ' in the data directory, where whoever steals a disk finds it too.',
-      ]),
+      'It encrypts all objects and backups, and this page cannot check your copy. To get one, run ',
+      el('code', {}, 's3d admin master-key export'), ' on a host.'),
   ];
 }

@@ -25,10 +25,9 @@ internal static class Ending
 
         run.Log("== everything is backed up and deleted");
         await BackupSteps.BackUpAsync(run);
-        string key = await BackupSteps.SaveKeyAsync(run, run.Site);
+        string[] key = await BackupSteps.KeyFlagsAsync(run);
         await BackupSteps.OfflineAsync(
-            run, run.Site.Hosts[0],
-            "admin", "backup", "verify", "--repository", run.Site.Repository, "--encryption-key-file", key);
+            run, run.Site.Hosts[0], ["admin", "backup", "verify", "--repository", run.Site.Repository, .. key]);
         bool restores = run.Deployment.Peer != PeerRole.Standby && run.Random.Chance(run.Site.IsCluster ? 40 : 100);
         await RequireSpaceAsync(run);
         if (restores)
@@ -53,7 +52,7 @@ internal static class Ending
         });
     }
 
-    private static async Task RestoreAsync(Run run, string key)
+    private static async Task RestoreAsync(Run run, string[] key)
     {
         run.Log("== the backup is restored onto empty drives");
         Site site = run.Site;
@@ -64,12 +63,13 @@ internal static class Ending
         {
             await BackupSteps.OfflineAsync(run, host,
             [
-                "recover", .. site.Directories(host), "--from", site.Repository, "--encryption-key-file", key, "--yes",
+                "recover", .. site.Directories(host), "--from", site.Repository, .. key, "--yes",
                 .. site.IsCluster ? ["--node", $"{node}"] : Array.Empty<string>(),
             ]);
         }
 
-        site.Options = ["--encryption-key-file", key];
+        // With a passphrase, the recovery has put the key onto the drives.
+        site.Options = key[0] == "--passphrase-file" ? [] : key;
         run.Model.Buckets.AddRange(run.Model.Backup!);
         await BackupSteps.ResumeAsync(run);
         foreach ((DateTime time, List<Bucket> buckets) in run.Model.Moments.Take(2))

@@ -11,6 +11,7 @@ internal static class BackupSteps
     public static readonly Operation[] All =
     [
         new("backup", 2, BackUpAsync) { Seconds = 1 },
+        new("recovery passphrase", 1, SetPassphraseAsync, "master-key/passphrase") { Seconds = 2, NeedsHealth = true },
         new("restore objects", 2, RestoreAsync, "backup/restore") { Seconds = 1, NeedsHealth = true },
         new("recover metadata", 1, RecoverMetadataAsync, "recovery/resume recovery/release-shards")
         {
@@ -25,6 +26,12 @@ internal static class BackupSteps
         await run.Machines.ShellAsync($"cp -p {site.Directories(site.Hosts[0])[0]}/_predastore/master.key {copy}");
         return copy;
     }
+
+    /// <summary>The flags that open the newest backup of the site: its passphrase if it has one, or else a saved key.</summary>
+    public static async Task<string[]> KeyFlagsAsync(Run run)
+        => (bool?)(await run.Gateway.ReadAdminAsync("master-key/list"))["hasPassphrase"] == true
+            ? ["--passphrase-file", PassphraseFile(run)]
+            : ["--encryption-key-file", await SaveKeyAsync(run, run.Site)];
 
     public static async Task<bool> BackUpAsync(Run run)
     {
@@ -61,6 +68,19 @@ internal static class BackupSteps
         await run.Gateway.AdminAsync(run.Minio is null ? "recovery resume" : "recovery resume --migrations");
         await run.Gateway.HealAsync();
         await run.VerifyAsync();
+    }
+
+    private static string PassphraseFile(Run run) => $"{run.Site.Repository}.passphrase";
+
+    private static async Task<bool> SetPassphraseAsync(Run run)
+    {
+        if (run.Site.IsBeforeUpgrade)
+            return false;
+        await File.WriteAllTextAsync(PassphraseFile(run), run.Model.NewName("a recovery passphrase "));
+        await run.Gateway.CommandAsync(
+            "admin", "master-key", "passphrase", "--passphrase-file", PassphraseFile(run),
+            "--data-dir", run.Site.Directories(run.Site.Hosts[0])[0]);
+        return true;
     }
 
     private static async Task<bool> RestoreAsync(Run run)

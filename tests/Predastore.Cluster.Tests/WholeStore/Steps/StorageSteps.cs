@@ -56,11 +56,8 @@ internal static class StorageSteps
     private static async Task<bool> RotateAsync(Run run)
     {
         Member host = run.Random.Any(run.Site.Hosts)!;
-        string[] words =
-        [
-            "admin", "master-key", "rotate", "--save-to", run.Machines.Hosts.PathOf(run.Model.NewName("rotated")),
-            "--data-dir", run.Site.Directories(host)[0],
-        ];
+        string saved = run.Machines.Hosts.PathOf(run.Model.NewName("rotated"));
+        string[] words = ["admin", "master-key", "rotate", "--save-to", saved, "--data-dir", run.Site.Directories(host)[0]];
         var probe = new Request("GET", "") { Caller = (await AccessSteps.NewSessionAsync(run, Caller.Root, 200))! };
         await run.Gateway.CommandAsync(words);
 
@@ -71,6 +68,7 @@ internal static class StorageSteps
                 => (await run.Gateway.SendAsync(probe, each)).IsSuccess ? $"{probe} succeeds at host {each.Number}" : null);
         }
 
+        await run.Gateway.CommandAsync("admin", "master-key", "confirm-saved", "--file", saved);
         run.Model.EndSessions();
         run.Model.Backup = null;
         return true;

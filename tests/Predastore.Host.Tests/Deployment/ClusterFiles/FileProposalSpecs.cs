@@ -9,7 +9,6 @@ using Predastore.Host.Deployment.Server;
 using Predastore.Host.Restores;
 using Predastore.Host.Tests.Config;
 using Predastore.Shards.Disk;
-using Predastore.Testing;
 
 namespace Predastore.Host.Tests.Deployment.ClusterFiles;
 
@@ -286,12 +285,7 @@ public sealed class FileProposalSpecs
         Assert.Null(OfferedAccounts.Common([report, report with { Accounts = [accounts[0] with { SecretAccessKey = "new" }] }]));
     }
 
-    private static byte[] Golden(string name, byte[] fresh)
-    {
-        if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            File.WriteAllBytes(Path.Combine(folder, name), fresh);
-        return File.ReadAllBytes(Path.Combine(Checkout.Root, "tests", "Predastore.Host.Tests", "golden", name));
-    }
+    private static byte[] Golden(string name, byte[] fresh) => GoldenFile.Read(name, () => fresh);
 
     private static ClusterDefinition Joined(string entries) => Import(entries).Add(
         TestMembers.Host("j") with { Enrollment = [] }) with
