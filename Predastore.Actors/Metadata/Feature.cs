@@ -423,4 +423,7 @@ public static class Feature
 
     /// <summary>The definition of a cluster may have a recovery key, to which backups encrypt the master keys.</summary>
     public const uint RecoveryKey = 7;
+
+    /// <summary>All nodes know the problem of a backup repository that would be lost together with the store.</summary>
+    public const uint BackupExposure = 7;
 }

@@ -191,8 +191,8 @@ public static class ProblemKinds
     // Backups, recovery and rewind
 
     public static readonly ProblemKind BackupFailed = Add(new(
-        "backup-failed", Warning, "The scheduled backup has failed, or is overdue",
-        "Repair the cause, such as a repository that is missing or full. The backup is tried again within five minutes.",
+        "backup-failed", Warning, "The scheduled backup has failed, is overdue, or is damaged",
+        "Repair the cause, such as a repository that is missing or full. A failed backup is tried again within five minutes.",
         "s3d admin backup status", "backups.md#schedule-backups")
     { AlertName = "PredastoreBackupOld" });
 
@@ -201,6 +201,11 @@ public static class ProblemKinds
         "Finish the upgrade or the recovery, and keep a migration source until a backup has its objects.",
         "s3d admin backup status", "backups.md#schedule-backups")
     { Delay = Hour });
+
+    public static readonly ProblemKind BackupExposed = Add(new(
+        "backup-exposed", Warning, "The backups would be lost together with the store",
+        "Schedule them to another machine or another S3 store.", "s3d admin backup status", "backups.md#schedule-backups")
+    { Delay = Minutes });
 
     public static readonly ProblemKind Restored = Add(new(
         "restored", Warning, "The metadata was restored within the last day",

@@ -37,6 +37,9 @@ public sealed record OwnerCandidate(
 /// </summary>
 public sealed class RepositoryOwner
 {
+    /// <summary>The message for a location that had a repository, and has none now.</summary>
+    public const string Gone = $"the repository is gone; mount its disk, or run {Accept} to start a new one";
+
     private const int AnnouncedMax = 8;
 
     // A takeover by the operator skips this many token numbers, which tells the former owner not to contest it.
@@ -64,7 +67,7 @@ public sealed class RepositoryOwner
         long expectedSnapshot = candidate.AcceptsLoss ? 0 : candidate.Snapshot;
         long expectedToken = candidate.AcceptsLoss ? 0 : NumberOf(candidate.Tokens.Confirmed);
         if (expectedSnapshot + expectedToken > 0 && !await Repository.IsAtAsync(files, cancel).ConfigureAwait(false))
-            throw new RepositoryException($"the repository is gone; mount its disk, or run {Accept} to start a new one");
+            throw new RepositoryException(Gone);
         Repository repository = await Repository.CreateAsync(files, cancel).ConfigureAwait(false);
         List<string> names = await repository.NamesAsync(cancel).ConfigureAwait(false);
         SnapshotManifest? newest = names is [.., var name]

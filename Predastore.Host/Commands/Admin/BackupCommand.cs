@@ -3,7 +3,9 @@ using Predastore.Actors.Backups.Repositories;
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Features.Backups;
+using Predastore.Host.Status;
 using Predastore.Host.Terminal;
+using Predastore.Http.Admin;
 using Predastore.Shards;
 
 namespace Predastore.Host.Commands.Admin;
@@ -51,20 +53,30 @@ internal static class BackupCommand
             }.RunAsync(token), cancel);
             context.Out.WriteLine($"Snapshot {note.Number} in {files.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: "
                 + $"{note.Rows} metadata records and {StatusTable.Bytes(note.DataBytes)} of data. This run wrote {StatusTable.Bytes(note.WrittenBytes)}.");
+            WarnOfSharedDrive(context, files.Name, cluster.Status!);
             return End(context, BackupNote.Of(note));
         }
 
         async Task<ExitCode> CopyAsync(string name, ParseResult result, CancellationToken cancel)
         {
             using IRepositoryFiles place = RepositoryLocation.OpenFullBackup(name, context);
-            BackupNote note = await new BackupWriter(target.Read(result, context), place, context)
+            var writer = new BackupWriter(target.Read(result, context), place, context)
             {
                 CheckKeys = new SavedKeyRule(context.Error).Check,
-            }.WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
+            };
+            BackupNote note = await writer.WriteAsync(target.ConfigOf(result, context), !result.GetValue(metadataOnly), cancel);
             string data = note.Data is null ? "no" : $"{note.Data.Bytes / (double)(1 << 20):0.#} MiB of";
             context.Out.WriteLine($"{place.Name} holds cluster {note.Cluster} as of {TimeText.Format(note.Began)}: {note.Rows} metadata records and {data} data.");
+            WarnOfSharedDrive(context, place.Name, writer.Status!);
             return End(context, note);
         }
+    }
+
+    private static void WarnOfSharedDrive(CommandContext context, string place, ClusterStatus status)
+    {
+        if (!BackupBucket.Is(place)
+            && DataDrives.Below(place, status.Storages.Select(disk => (disk.Path, disk.FileSystem))) is { } data)
+            context.Error.WriteLine($"s3d: warning: {place} is on the same drive as the data in {data}; copy it elsewhere");
     }
 
     private static ExitCode End(CommandContext context, BackupNote note)

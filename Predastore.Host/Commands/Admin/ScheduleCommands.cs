@@ -16,7 +16,7 @@ internal static class ScheduleCommands
         new BackupScheduleCommand().Create(context),
         context.Verb(BackupActions.Status, Show, verb => verb with
         {
-            Exit = schedule => BackupFeature.WarningOf(schedule) is null ? ExitCode.Ok : ExitCode.Failed,
+            Exit = schedule => BackupFeature.WarningsOf(schedule).Any() ? ExitCode.Failed : ExitCode.Ok,
         }),
         context.Verb(BackupActions.Resume, Show),
         context.Verb(BackupActions.Accept, (console, schedule) => console.WriteLine(
@@ -40,7 +40,7 @@ internal static class ScheduleCommands
             console.WriteLine($"The repository has a newer snapshot from {TimeText.Format(manual)}.");
         if (schedule is { State: BackupSchedule.On or BackupSchedule.Overdue, Due: { } due })
             console.WriteLine($"The next backup is due at {TimeText.FormatMinute(due)}.");
-        if (BackupFeature.WarningOf(schedule) is { } warning)
+        foreach (string warning in BackupFeature.WarningsOf(schedule))
             console.MarkupLineInterpolated($"[yellow]! {warning}[/]");
     }
 }

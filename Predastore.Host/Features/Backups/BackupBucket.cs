@@ -41,8 +41,7 @@ internal sealed class BackupBucket : IRepositoryFiles
     public BackupBucket(string name, BucketStoreSettings settings, TimeProvider time, Action<string> warn)
     {
         (Name, _settings, _time, _warn) = (name.TrimEnd('/'), settings, time, warn);
-        string[] path = name[Scheme.Length..].TrimEnd('/').Split('/');
-        (_bucket, _prefix) = (path[0], string.Join('/', path[1..]) + "/");
+        (_bucket, _prefix) = Split(name);
         _s3 = BucketStore.Connect(settings);
     }
 
@@ -51,6 +50,12 @@ internal sealed class BackupBucket : IRepositoryFiles
     private string Host => new Uri(_s3.Config.ServiceURL).Authority;
 
     public static bool Is(string name) => name.StartsWith(Scheme, StringComparison.Ordinal);
+
+    public static (string Bucket, string Prefix) Split(string name)
+    {
+        string[] path = name[Scheme.Length..].TrimEnd('/').Split('/');
+        return (path[0], string.Join('/', path[1..]) + "/");
+    }
 
     [SuppressMessage(
         "Security", "CA5351", Justification = "A bucket with a default retention refuses uploads without Content-MD5.")]

@@ -48,14 +48,39 @@ internal sealed class BackupFeature : NodeFeature
             "Time between two scheduled backups; 0 for none.");
     }
 
-    /// <summary>The warning about a schedule; null if all is well.</summary>
-    public static string? WarningOf(BackupSchedule? schedule) => schedule switch
+    /// <summary>The warnings about a schedule; none if all is well.</summary>
+    public static IEnumerable<string> WarningsOf(BackupSchedule schedule)
+        => ((string?[])[WarningOf(schedule), ExposureOf(schedule)]).OfType<string>();
+
+    /// <summary>The problems of a schedule.</summary>
+    /// <param name="schedule">Its status.</param>
+    /// <param name="hasFailed">True if its job is failing. The status lists that already.</param>
+    /// <param name="level">The feature level.</param>
+    public static IEnumerable<Problem> ProblemsOf(BackupSchedule schedule, bool hasFailed, uint level)
+    {
+        ProblemKind kind = schedule is { State: BackupSchedule.Upgrading or BackupSchedule.Paused }
+            or { LacksMigration: true, LastFault: null, Damage: null } ? ProblemKinds.BackupWaiting : ProblemKinds.BackupFailed;
+        if (!(hasFailed && schedule is { State: BackupSchedule.On, LacksMigration: false }) && WarningOf(schedule) is { } warning)
+            yield return kind.Of(schedule.Repository!, warning);
+        if (ExposureOf(schedule) is { } exposure)
+        {
+            // Older nodes do not know the code.
+            Problem problem = ProblemKinds.BackupExposed.Of(schedule.Repository!, exposure);
+            yield return level >= Feature.BackupExposure ? problem : problem with { Code = ProblemKinds.Other.Code };
+        }
+    }
+
+    private static string? ExposureOf(BackupSchedule schedule)
+        => schedule.Exposure is { } why ? $"The backup repository would be lost together with the store: {why}." : null;
+
+    private static string? WarningOf(BackupSchedule schedule) => schedule switch
     {
         { State: BackupSchedule.Upgrading }
             => "Scheduled backups wait until the upgrade is finished: run 's3d admin upgrade finish'.",
         { State: BackupSchedule.Paused } => "Scheduled backups are paused since the restore or rollback: "
             + "run 's3d admin backup resume' if no other cluster uses the repository.",
         { LastFault: KeyAdvice.NoBackup } => $"The first scheduled backup waits: {KeyAdvice.NoBackup}.",
+        { Damage: { } damage, LastFault: null } => $"The backups may not be restorable: {damage}.",
         { LacksMigration: true } => "A migration has finished, and no backup has its objects yet: keep the source until one does."
             + (schedule.LastFault is { } fault ? $" The last attempt: {fault}." : ""),
         { State: BackupSchedule.Overdue, LastFault: { } fault } => $"{LastGoodOf(schedule)}: {fault}.",
@@ -65,17 +90,9 @@ internal sealed class BackupFeature : NodeFeature
         _ => null,
     };
 
-    // The status already lists a failing job, so a failure gets a warning of its own only when it has lasted too long.
     public override IEnumerable<Problem> Problems()
-    {
-        BackupSchedule? schedule = _schedule;
-        if (_node.Replica?.Role != RaftRole.Leader || _backup is not { } backup
-            || (backup.HasFailed && schedule is { State: BackupSchedule.On, LacksMigration: false }))
-            return [];
-        ProblemKind kind = schedule is { State: BackupSchedule.Upgrading or BackupSchedule.Paused }
-            or { LacksMigration: true, LastFault: null } ? ProblemKinds.BackupWaiting : ProblemKinds.BackupFailed;
-        return WarningOf(schedule) is { } warning ? [kind.Of(schedule!.Repository!, warning)] : [];
-    }
+        => _node.Replica?.Role == RaftRole.Leader && _backup is { } backup && _schedule is { } schedule
+            ? ProblemsOf(schedule, backup.HasFailed, _node.Store.FeatureLevel) : [];
 
     public override IEnumerable<AdminAction> Actions(Gate gate) => new BackupAdmin(_table, _node).Actions().Concat(
         new RecoveryAdmin(
@@ -122,7 +139,7 @@ internal sealed class BackupFeature : NodeFeature
             FirstPause = TimeSpan.FromSeconds(1),
             Tolerates = error => error is StoreException,
         };
-        return _node.LeaderRows is null ? [watch] : [watch, backup.Job];
+        return _node.LeaderRows is null ? [watch] : [watch, backup.Job, new RepositoryWatch(table, _node, _time).Job];
     }
 
     private static string LastGoodOf(BackupSchedule schedule) => schedule.LastGood is { } good

@@ -27,6 +27,9 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
     /// <inheritdoc cref="UnsealedKeysCheck"/>
     public UnsealedKeysCheck? CheckKeys { get; init; }
 
+    /// <summary>The status of the cluster when the backup began.</summary>
+    public ClusterStatus? Status { get; private set; }
+
     /// <summary>True if a full backup was started in a directory.</summary>
     public static bool IsIn(string directory) => Marks.Any(file => File.Exists(Path.Combine(directory, file)));
 
@@ -49,7 +52,7 @@ internal sealed class BackupWriter(StatusTarget target, IRepositoryFiles place, 
     {
         CapturedMetadata moment = await cluster.CaptureAsync(cancel);
         using SnapshotFile snapshot = moment.Snapshot;
-        (var rows, ClusterStatus status) = (new BackupRows(snapshot), cluster.Status!);
+        (var rows, ClusterStatus status) = (new BackupRows(snapshot), Status = cluster.Status!);
         string[] keys =
         [
             .. (status.MasterKeys?.Keys ?? []).Where(key => MasterKeyStates.IsNeeded(key.State)).Select(key => key.Id)

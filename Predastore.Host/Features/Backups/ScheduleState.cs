@@ -41,7 +41,10 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
     public bool IsNew => Last is null && !HasRunBefore;
 
     /// <summary>What went wrong in the last attempt.</summary>
-    public string? Fault { get; init => field = value?[..Math.Min(value.Length, FaultCharsMax)]; }
+    public string? Fault { get; init => field = Cut(value); }
+
+    /// <summary>Makes a message fit into a cursor.</summary>
+    public static string? Cut(string? text) => text?[..Math.Min(text.Length, FaultCharsMax)];
 
     /// <summary>Null below the feature level of cursors, and until the schedule has run with this repository.</summary>
     public static async Task<ScheduleState?> ReadAsync(IObjectStore store, BackupTable table, CancellationToken cancel)
@@ -86,6 +89,8 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
         ScheduleState? state = await ReadAsync(store, table, cancel);
         string name = await StateNameAsync(store, table, state, now, cancel);
         MigrationSummary migrations = state is null ? default : await MigrationSummary.ReadAsync(store, cancel);
+        RepositoryFindings? found = name == BackupSchedule.Paused
+            ? null : await RepositoryFindings.ReadAsync(store, table.Repository, cancel);
         return new BackupSchedule(table.Repository, name)
         {
             EverySeconds = (long)table.Every.TotalSeconds,
@@ -95,6 +100,8 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
             Due = state?.DueAt(table, migrations, now) ?? now,
             LacksMigration = state?.Predates(migrations) == true,
             LastFault = state?.Fault,
+            Damage = state?.Snapshot is null ? null : found?.Damage,
+            Exposure = found?.Exposure,
         };
     }
 
@@ -141,4 +148,5 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ScheduleState))]
 [JsonSerializable(typeof(ScheduleOwnership))]
+[JsonSerializable(typeof(RepositoryFindings))]
 internal sealed partial class ScheduleJson : JsonSerializerContext;

@@ -45,7 +45,7 @@ internal sealed partial class ScheduledBackup(
     /// <summary>True if the last attempt of this node has failed.</summary>
     public bool HasFailed => _failure is not null;
 
-    private static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
+    public static bool IsExpected(Exception error) => error is RepositoryException or StartupException or StoreException
         or IOException or UnauthorizedAccessException or InvalidDataException or TextFileException or MasterKeyException;
 
     private static string? WhyIncomplete(SnapshotManifest manifest) => manifest switch
@@ -122,6 +122,7 @@ internal sealed partial class ScheduledBackup(
             {
                 state = new ScheduleState(table.Repository, state.Since) { HasRunBefore = !state.IsNew };
                 await state.WriteAsync(node.Store, round.Cancel);
+                await new RepositoryFindings(table.Repository).WriteAsync(node.Store, round.Cancel);
             }
 
             if (isBackup)
@@ -130,7 +131,7 @@ internal sealed partial class ScheduledBackup(
         }
         catch (Exception error) when (!isBackup && !_owner.HasRival && IsExpected(error))
         {
-            // The disk of the repository may be attached only when a backup is due.
+            // RepositoryWatch reports a repository that is missing between backups.
         }
         catch (Exception error) when (!round.Cancel.IsCancellationRequested)
         {

@@ -115,6 +115,12 @@ public sealed record BackupSchedule(string? Repository, string State)
 
     /// <summary>The error of the last attempt; null if it succeeded.</summary>
     public string? LastFault { get; init; }
+
+    /// <summary>Why the repository or its newest snapshot cannot be restored; null if nothing is known against them.</summary>
+    public string? Damage { get; init; }
+
+    /// <summary>Why the repository would be lost together with the store; null if it is elsewhere.</summary>
+    public string? Exposure { get; init; }
 }
 
 /// <summary>The snapshots in the repository of the schedule. Without a schedule there are none.</summary>

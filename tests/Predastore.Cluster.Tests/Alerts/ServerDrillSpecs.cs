@@ -104,15 +104,16 @@ public sealed class ServerDrillSpecs(ITestOutputHelper output) : IDisposable
     {
         Pager pager = await StartAsync(_server["data"]);
         await UploadAsync("saved");
-        string repository = Directory.CreateDirectory(_server["backups"]).FullName;
+        Hosts.PutOnOtherDrive("nas");
+        string repository = Directory.CreateDirectory(_server["nas/backups"]).FullName;
         await Hosts.Admin.AdminAsync(
             "backup", "schedule", "--repository", repository, "--every", "1m", "--data-dir", _server["data"]);
         await _server.WaitForAsync("admin backup status", "last good backup");
-        Directory.Move(repository, _server["unplugged"]);
+        Directory.Move(repository, _server["nas/unplugged"]);
 
         string message = await pager.StartedAsync("backup-failed", repository);
         Assert.Contains("a repository that is missing", message);
-        Directory.Move(_server["unplugged"], repository);
+        Directory.Move(_server["nas/unplugged"], repository);
         await pager.EndedAsync("backup-failed");
     }
 

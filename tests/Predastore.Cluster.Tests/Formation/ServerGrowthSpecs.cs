@@ -17,6 +17,7 @@ public sealed class ServerGrowthSpecs : HostsSpecs
     public async Task Single_server_should_grow_keep_its_settings_and_change_them_through_the_api()
     {
         string settings = _hosts.PathOf("settings.toml");
+        _hosts.PutOnOtherDrive("backups");
         File.WriteAllText(settings, "[backup]\nrepository = \"backups\"\nevery = \"6h\"\n");
         _hosts.Start(1, [_hosts.Data(1), "--config", settings]);
         await _hosts.ReadyAsync(1);

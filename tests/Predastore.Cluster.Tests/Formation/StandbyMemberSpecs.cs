@@ -35,6 +35,7 @@ public sealed class StandbyMemberSpecs(ITestOutputHelper output) : HostsSpecs
         File.Copy(_hosts.Own(3, "master.key"), _hosts.PathOf("saved.key"));
         await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
         string settings = _hosts.PathOf("settings.toml");
+        _hosts.PutOnOtherDrive("backups");
         File.WriteAllText(settings, $"[backup]\nrepository = \"{_hosts.PathOf("backups")}\"\nevery = \"6h\"\n");
         await _hosts.AdminAsync(3, "settings", "set", "--file", settings, "--yes", "--data-dir", _hosts.Data(3));
         await _hosts.SettledAsync(3, nodes: 3);

@@ -10,10 +10,12 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
 {
     private readonly LoopbackNetwork _network = LoopbackNetwork.Claim();
     private readonly PageRunner _page = new("guides/deploy.md", output);
+    private OtherDrive? _backups;
 
     public void Dispose()
     {
         _page.Dispose();
+        _backups?.Dispose();
         _network.Dispose();
     }
 
@@ -73,8 +75,8 @@ public sealed class ServerGuidesSpecs(ITestOutputHelper output) : IDisposable
         _page.Include("guides/master-key.md");
         _page.Varying.AddRange([@"(?<=go to )\S+", @"(?<=Snapshot \d+-)\w+", @"(?<=Read )[\d.]+ \w+"]);
         _page.Replacements["2027-01-28T11:00Z"] = "$(date -u +%FT%TZ)";
+        _backups = new OtherDrive(Path.Combine(_page.Shell.Folder, "backups"));
         await _page.TypeAsync($"""
-            mkdir backups
             s3d bucket anonymous photos public
             head -c 300000 /dev/urandom > cat.jpg
             {Photo()} --upload-file cat.jpg

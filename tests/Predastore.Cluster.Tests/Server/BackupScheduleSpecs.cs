@@ -28,6 +28,7 @@ public sealed class BackupScheduleSpecs : IDisposable
         await _server.TypeAsync("admin move start --remote old --no-users --bytes-per-second 1KiB");
         await _server.WaitForAsync($"admin backup --repository {_server["manual"]}", "The backup is incomplete");
         await _server.Process.KillAsync();
+        _server.Hosts.PutOnOtherDrive("mnt");
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'mnt/store'\nevery = '31d'\n");
         await _server.StartAsync(_server["d"], "--config", _server["more.toml"]);
         await _server.WaitForAsync(Status, "still in the source");
@@ -40,8 +41,8 @@ public sealed class BackupScheduleSpecs : IDisposable
         Assert.Contains("Only in the migration source", await _server.RunAsync(
             ["restore", "--from", _server["mnt/store"], .. key, "--accept-loss", "--server", _server["new"]], 1));
 
-        Directory.Move(_server["mnt"], _server["unmounted"]);
-        Directory.CreateDirectory(_server["mnt"]);
+        File.Delete(_server["mnt"]);
+        _server.Hosts.PutOnOtherDrive("mnt");
         await _server.TypeAsync("admin move limit --remote old --bytes-per-second none");
         await _server.TypeAsync("admin move cut --remote old");
         await _server.TypeAsync("admin move finish --remote old --wait");

@@ -11,6 +11,7 @@ public sealed class BucketCommandSpecs : OneServerSpecs
     [Fact]
     public async Task Bucket_should_be_created_published_measured_and_restored_with_s3d_alone()
     {
+        _server.Hosts.PutOnOtherDrive("store");
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'store'\nevery = '31d'\n");
         await _server.StartAsync(_server["d"], "--config", _server["more.toml"]);
         await _server.Hosts.ConfirmKeyAsync();
@@ -124,7 +125,7 @@ public sealed class BucketCommandSpecs : OneServerSpecs
         await _server.TypeAsync($"restore object --from {_server["store"]} --bucket docs --all --to copy --create-bucket");
         Assert.Equal(await _server.TypeAsync("bucket usage docs --json"), await _server.TypeAsync("bucket usage copy --json"));
 
-        Directory.Move(_server["store"], _server["unmounted"]);
+        File.Delete(_server["store"]);
         Assert.Contains("finds no repository", await _server.TypeAsync("admin backup", 2));
     }
 }

@@ -16,6 +16,7 @@ public sealed class RepositorySpecs : OneServerSpecs
     public async Task Repository_should_bring_back_objects_and_then_the_store_with_its_events_paused()
     {
         await using Receiver hook = await Receiver.StartAsync("webhook");
+        _server.Hosts.PutOnOtherDrive("repository");
         await File.WriteAllTextAsync(_server["more.toml"],
             "[s3]\ncustomer_keys_over_http = true\n[backup]\nrepository = 'repository'\nevery = '31d'\nkeep_last = 9\n");
         _server.Variables["S3D_BUCKETS"] = "kept,plain,other";
@@ -24,9 +25,7 @@ public sealed class RepositorySpecs : OneServerSpecs
         using AmazonS3Client s3 = _server.Client();
         await FillAsync(s3, hook);
         string[] before = await PictureAsync(s3, "kept");
-        await Wait.UntilAsync(
-            async () => (await AskAsync("admin backup status")).Contains("The last good backup is from"), OneServer.Limit,
-                "a scheduled backup");
+        await _server.WaitForAsync("admin backup status", "The last good backup is from");
         await AskAsync($"admin backup --repository {_server["repository"]}");
 
         string restore = $"restore object --from {_server["repository"]} --bucket";

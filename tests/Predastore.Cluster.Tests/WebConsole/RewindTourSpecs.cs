@@ -52,6 +52,7 @@ public sealed partial class RewindTourSpecs(ITestOutputHelper output) : IDisposa
     {
         Tour.RequireBrowser();
         using var primary = new OneServer();
+        _server.Hosts.PutOnOtherDrive("backups");
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'backups'\nevery = '31d'\n");
         await Task.WhenAll(
             primary.StartAsync(primary["data"]), _server.StartAsync(_server["data"], "--config", _server["more.toml"]));

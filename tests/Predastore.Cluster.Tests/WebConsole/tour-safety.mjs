@@ -46,6 +46,16 @@ await run({
     await until('Backup', 'Snapshot 1 failed its verification');
   },
 
+  async 'a verified backup is good only if it is undamaged, and away from the store'() {
+    const began = new Date().toISOString();
+    const snapshots = [{ number: 1, began, verification: 'decrypted' }];
+    const findings = { verified: {}, damaged: { damage: 'it is gone' }, 'not separate': { exposure: 'it is on disk 1' } };
+    for (const [state, found] of Object.entries(findings)) {
+      const schedule = { state: 'on', lastGood: began, ...found };
+      assert.equal(await stateOf('backupCheck', { schedule, snapshots }, Date.now()), state);
+    }
+  },
+
   async 'redundancy is good only if the objects and the metadata survive the loss of a host'() {
     const redundancy = { levels: [{ hosts: 1 }], hosts: 3, hostsSpared: 1, disksSpared: 1 };
     const storages = [1, 2, 3].map(id => ({ id, state: 'ok' }));

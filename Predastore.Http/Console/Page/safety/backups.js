@@ -9,7 +9,7 @@ import { backupCheck } from './checks.js';
 
 /**
  * @typedef {{ repository: ?string, state: string, everySeconds: ?number, lastGood: ?string, due: ?string, lastFault: ?string,
- *   lacksMigration: boolean }} Schedule
+ *   lacksMigration: boolean, damage: ?string, exposure: ?string }} Schedule
  * @typedef {{ number: number, began: string, dataBytes: number, complete: boolean, verification: ?string,
  *   verified: ?string }} Snapshot
  * @typedef {{ schedule: Schedule, snapshots: Snapshot[], total: number, problem: ?string }} Backups

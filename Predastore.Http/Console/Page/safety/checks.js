@@ -139,6 +139,13 @@ export function backupCheck({ schedule, snapshots, problem }, nowMs) {
     return check('bad', 'verification failed', `Snapshot ${latest.number} failed its verification on ${time(latest.verified)}.`,
       'Copy all data again, and verify the new snapshot.', 's3d admin backup --copy-all');
   }
+  if (schedule.damage) {
+    return check('bad', 'damaged', `The backups may not be restorable: ${schedule.damage}.`, 'Check the repository.', VERIFY);
+  }
+  if (schedule.exposure) {
+    return check('bad', 'not separate', `${text} The repository would be lost together with the store: ${schedule.exposure}.`,
+      "Schedule backups to another machine or another S3 store, with 's3d admin backup schedule'.");
+  }
   if (!lastGood) return check('warn', 'none yet', text, 'Wait for the first backup.', 's3d admin backup status');
   if (problem) return check('warn', 'unreadable', `${text} This node reports: ${problem}.`, 'Check the repository.', VERIFY);
   if (schedule.lacksMigration) {
