@@ -11,7 +11,7 @@ namespace Predastore.Http.Replication;
 public sealed partial class ReplicationAdmin(Gate gate)
 {
     private const int FailuresMax = 100, FailuresPerGroupMin = 5, FindingsMax = 1000, ConcurrentChanges = 32;
-    private const int TargetCharsMax = 255;
+    private const int TargetCharsMax = 255, UnreplicatedNamesMax = 20;
 
     private readonly AdminRows _rows = new(gate, Feature.Links, "replication");
 
@@ -84,7 +84,28 @@ public sealed partial class ReplicationAdmin(Gate gate)
             outgoing.Add(status with { Failures = failures, DegradedVersions = degraded });
         }
 
-        return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site);
+        return ReplicationViews.Report(rows, outgoing, key => sumsSite && key.Site) with
+        {
+            Unreplicated = request == new ReplicationChoice() ? await UnreplicatedAsync(rows, cancel) : null,
+        };
+    }
+
+    // A standby site gets every bucket.
+    private async Task<UnreplicatedBuckets?> UnreplicatedAsync(ReplicationRows rows, CancellationToken cancel)
+    {
+        if (rows.Streams is [] || rows.Site.Row.Role != SiteRole.SiteNone)
+            return null;
+        HashSet<string> covered =
+        [
+            .. rows.Streams.Where(IsActive)
+                .Where(stream => !rows.Disabled.Contains(stream.Id) && !rows.Filtered.Contains(stream.Id))
+                .Select(stream => stream.Bucket),
+            .. rows.InboundStreams.Select(one => one.Inbound.Bucket),
+        ];
+        List<string> names = await new Query { ListBuckets = new ListBuckets { Brief = true } }
+            .PagesAsync(next => _rows.QueryAsync(next, cancel)).SelectMany(page => page.Buckets)
+            .Select(bucket => bucket.Name).Where(name => !covered.Contains(name)).ToListAsync(cancel);
+        return names is [] ? null : new UnreplicatedBuckets(names.Count, [.. names.Take(UnreplicatedNamesMax)]);
     }
 
     // The status shows only a sample, so one page is enough.

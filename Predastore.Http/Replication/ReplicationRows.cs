@@ -32,6 +32,9 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
     /// <summary>The ids of the streams that have no enabled rule.</summary>
     internal HashSet<ulong> Disabled { get; } = [];
 
+    /// <summary>The ids of the streams whose rules leave out some keys.</summary>
+    internal HashSet<ulong> Filtered { get; } = [];
+
     /// <summary>All remotes, by name.</summary>
     internal Dictionary<string, RemoteRow> RemoteRows { get; } = [];
 
@@ -66,6 +69,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
             foreach (RemoteRow remote in page.Remotes)
                 RemoteRows[remote.Name] = remote;
             Disabled.UnionWith(page.Disabled);
+            Filtered.UnionWith(page.Filtered);
             RestoredMs = result.Cluster?.RestoredMs ?? 0;
             Next = result.Truncated
                 ? new Query { ListLinks = new ListLinks(listStreams) { After = result.NextCursor } }

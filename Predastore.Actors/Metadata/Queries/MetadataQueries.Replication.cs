@@ -29,7 +29,7 @@ public sealed partial class MetadataQueries
                 .Select(row => ReplicationStreamRow.Parser.ParseFrom(row.Value));
         page.Links.AddRange(streams.Where(stream => query.Ended || stream.State != ReplicationStreamState.Removed));
         if (query.WithRules)
-            page.Disabled.AddRange(page.Links.Where(HasNoEnabledRule).Select(stream => stream.Id));
+            DescribeRules(page);
         if (!isOfOneBucket)
             return result;
 
@@ -41,8 +41,18 @@ public sealed partial class MetadataQueries
             && other.Bucket != query.Bucket && page.Links.Any(stream => stream.Target == other.Target);
     }
 
-    private bool HasNoEnabledRule(ReplicationStreamRow stream)
-        => !stream.Site && _rows.SourceOf(stream)?.LinkOf(stream) is { Rules.Count: 0 };
+    private void DescribeRules(ReplicationPage page)
+    {
+        foreach (ReplicationStreamRow stream in page.Links.Where(stream => !stream.Site))
+        {
+            if (_rows.SourceOf(stream)?.LinkOf(stream) is not { } link)
+                continue;
+            if (link.Rules.Count == 0)
+                page.Disabled.Add(stream.Id);
+            else if (!link.Rules.Any(rule => rule is { Prefix: "", Tags.Count: 0 }))
+                page.Filtered.Add(stream.Id);
+        }
+    }
 
     private QueryResult Answer(ListBacklog query)
     {

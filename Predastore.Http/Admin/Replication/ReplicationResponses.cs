@@ -13,10 +13,21 @@ public sealed record ReplicationReport(
     /// <summary>Null if the cluster has no second site.</summary>
     public ReplicationSite? Site { get; init; }
 
+    /// <summary>
+    /// The buckets that replication leaves out, wholly or in part. Null if there are none, if nothing is sent, and in the status
+    /// of one bucket or remote.
+    /// </summary>
+    public UnreplicatedBuckets? Unreplicated { get; init; }
+
     /// <summary>The warnings with their codes, for the status of the cluster.</summary>
     [JsonIgnore]
     public IReadOnlyList<Problem> Problems { get; init; } = [];
 }
+
+/// <summary>The buckets without a rule that replicates all their keys. Replicas of another cluster do not count.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="Names">The first 20.</param>
+public sealed record UnreplicatedBuckets(int Count, IReadOnlyList<string> Names);
 
 /// <summary>The role of this cluster in a pair of sites.</summary>
 /// <param name="Role"><c>primary</c>, <c>draining</c>, <c>handing-over</c>, <c>standby</c> or <c>former</c>.</param>

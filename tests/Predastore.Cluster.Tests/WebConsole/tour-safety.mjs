@@ -83,6 +83,8 @@ await run({
     for (const [state, change] of Object.entries({ current: {}, behind: { lagSeconds: 301 }, paused: { state: 'paused' } })) {
       assert.equal(await stateOf('replicationCheck', { outgoing: [stream, { ...stream, ...change }], warnings: [] }), state);
     }
+    const unreplicated = { count: 1, names: ['logs'] };
+    assert.equal(await stateOf('replicationCheck', { outgoing: [stream], warnings: [], unreplicated }), 'partial');
   },
 
   async 'a standby that has lost its primary says what it may lack'() {

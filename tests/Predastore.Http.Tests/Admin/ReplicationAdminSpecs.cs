@@ -54,6 +54,21 @@ public sealed class ReplicationAdminSpecs : DoorSpecs
     }
 
     [Fact]
+    public async Task Status_should_name_the_buckets_that_no_rule_replicates_as_a_whole()
+    {
+        Assert.Null((await Admin.AskAsync(Status, All)).Unreplicated);
+        await SendAsync(
+            "PUT", "/two", Documents.Of(Documents.Rule("<Prefix>logs/</Prefix>", "arn:aws:s3:::dr/second")), "replication");
+        for (int number = 0; number < 21; number++)
+            await SendAsync("PUT", $"/unsent{number:00}");
+
+        UnreplicatedBuckets left = (await Admin.AskAsync(Status, All)).Unreplicated!;
+
+        Assert.Equal((22, 20, "two", "unsent00"), (left.Count, left.Names.Count, left.Names[0], left.Names[1]));
+        Assert.Null((await Admin.AskAsync(Status, OneToDr)).Unreplicated);
+    }
+
+    [Fact]
     public async Task Changes_should_reach_only_what_is_chosen_and_leave_rows_in_the_audit()
     {
         await Admin.AskAsync(Pause, new ReplicationChoice(Remote: "dr"));

@@ -27,6 +27,12 @@ internal static class ReplicationLines
         Write(to, ReplicationSummary.Site(report.Site));
         Write(to, report.Outgoing.SelectMany(Outgoing));
         Write(to, report.Incoming.SelectMany(ReplicationSummary.Incoming));
+        if (report.Unreplicated is var (count, names))
+        {
+            string more = count > names.Count ? $" and {count - names.Count} more" : "";
+            Write(to, [$"Not replicated, or only in part: {string.Join(", ", names)}{more}."]);
+        }
+
         Write(to, report.Warnings.Select(warning => $"! {warning}"));
     }
 

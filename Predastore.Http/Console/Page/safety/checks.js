@@ -29,9 +29,9 @@ const GROW = {
 /** @type {(tone: Check['tone'], state: string, text: string, step: string, command?: string) => Check} */
 export const check = (tone, state, text, step, command) => ({ tone, state, text, step, command });
 
-/** @param {{ name: string }[]} buckets */
-const namesOf = buckets => buckets.slice(0, NAMES_SHOWN).map(bucket => bucket.name).join(', ')
-  + (buckets.length > NAMES_SHOWN ? ` and ${buckets.length - NAMES_SHOWN} more` : '');
+/** @type {(buckets: { name: string }[], total?: number) => string} */
+const namesOf = (buckets, total = buckets.length) => buckets.slice(0, NAMES_SHOWN).map(bucket => bucket.name).join(', ')
+  + (total > NAMES_SHOWN ? ` and ${total - NAMES_SHOWN} more` : '');
 
 /** @param {Status} status */
 export function redundancyCheck({ health, problems, ring, raft, redundancy, storages, startedAs = '' }) {
@@ -174,11 +174,11 @@ export function standbyText(site) {
 }
 
 /**
- * @param {{ outgoing: Outgoing[], warnings: string[] }} report
+ * @param {{ outgoing: Outgoing[], warnings: string[], unreplicated?: ?{ count: number, names: string[] } }} report
  * @param {?(Site & { warnings: string[] })} site
  * @param {number} nowMs
  */
-export function replicationCheck({ outgoing, warnings }, site, nowMs) {
+export function replicationCheck({ outgoing, warnings, unreplicated }, site, nowMs) {
   const standby = standbyText(site);
   const siteLag = site?.completeUntil ? Math.max(0, nowMs - Date.parse(site.completeUntil)) / 1000 : 0;
   if (site && (site.warnings.length > 0 || !site.completeUntil || siteLag > LAG_SECONDS_MAX)) {
@@ -193,11 +193,16 @@ export function replicationCheck({ outgoing, warnings }, site, nowMs) {
   }
   const lag = outgoing.reduce((most, one) => Math.max(most, one.lagSeconds), siteLag);
   const buckets = site ? 'all buckets' : count(new Set(outgoing.map(one => one.bucket)).size, 'bucket');
-  const text = [`Replication covers ${buckets}. The lag is ${span(lag)}.`, ...warnings].join(' ');
+  const left = unreplicated
+    ? [`It leaves out all or part of ${namesOf(unreplicated.names.map(name => ({ name })), unreplicated.count)}.`] : [];
+  const text = [`Replication covers ${buckets}.`, ...left, `The lag is ${span(lag)}.`, ...warnings].join(' ');
   const step = 'See the cause on the Replication page.';
   const stuck = outgoing.find(one => ['paused', 'blocked', 'failing'].includes(one.state));
   if (stuck) return check('bad', stuck.state, text, step);
-  return lag > LAG_SECONDS_MAX || warnings.length > 0 || outgoing.some(one => one.state === 'listing' || one.disabled > 0)
-    ? check('warn', 'behind', text, step)
+  if (lag > LAG_SECONDS_MAX || warnings.length > 0 || outgoing.some(one => one.state === 'listing' || one.disabled > 0)) {
+    return check('warn', 'behind', text, step);
+  }
+  return unreplicated
+    ? check('warn', 'partial', text, 'Add a rule to each bucket that matters, or set up a standby site.')
     : check('good', 'current', text, 'Nothing to do.');
 }
