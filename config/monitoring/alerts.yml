@@ -330,8 +330,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The scheduled backup has failed, or is overdue: {{ $labels.subject }}"
-          description: "Repair the cause, such as a repository that is missing or full. The backup is tried again within five minutes. Next: s3d admin backup status"
+          summary: "The scheduled backup has failed, is overdue, or is damaged: {{ $labels.subject }}"
+          description: "Repair the cause, such as a repository that is missing or full. A failed backup is tried again within five minutes. Next: s3d admin backup status"
 
       - alert: PredastoreBackupWaiting
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="backup-waiting"}[2m])) == 1
@@ -340,6 +340,14 @@ groups:
         annotations:
           summary: "The scheduled backup is paused, or lacks migrated objects: {{ $labels.subject }}"
           description: "Finish the upgrade or the recovery, and keep a migration source until a backup has its objects. Next: s3d admin backup status"
+
+      - alert: PredastoreBackupExposed
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="backup-exposed"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backups would be lost together with the store: {{ $labels.subject }}"
+          description: "Schedule them to another machine or another S3 store. Next: s3d admin backup status"
 
       - alert: PredastoreRestored
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="restored"}[2m])) == 1
@@ -531,7 +539,7 @@ groups:
           severity: warning
         annotations:
           summary: "The master key is not saved outside the cluster: {{ $labels.subject }}"
-          description: "Copy the key file to a safe place, and confirm that. No backup can be restored without it. Next: s3d admin master-key list"
+          description: "Export the key to a safe place, or confirm the copy that you have. No backup can be restored without it. Next: s3d admin master-key list"
 
       - alert: PredastoreMasterKeyMissing
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="master-key-missing"}[2m])) == 1
