@@ -46,6 +46,9 @@ internal sealed record LocalNode(uint Node, string Folder, InputFacts Facts, Cli
     /// <summary>Null leaves the stored LDAP configuration as it is.</summary>
     public LdapEnvironment? Ldap { get; init; }
 
+    /// <summary>The name in <c>MINIO_KMS_SECRET_KEY</c>; null without that variable.</summary>
+    public string? KmsKey { get; init; }
+
     /// <summary>Those of <c>MINIO_NOTIFY_*</c>.</summary>
     public IReadOnlyList<TargetVariables> EventTargets { get; init; } = [];
 }

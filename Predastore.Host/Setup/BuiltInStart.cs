@@ -47,12 +47,7 @@ internal static class BuiltInStart
             if (at > 0)
                 return new NodePlan(plan.Cluster, self, values);
             ClientPorts ports = settings.PortsOf(values, plan.Cluster.HostOf(plan.Node));
-            self = self with
-            {
-                Ports = ports with { Https = ports.Https ?? self.Ports.Https },
-                Ldap = settings.Ldap,
-                EventTargets = settings.EventTargets,
-            };
+            self = settings.AddTo(self) with { Ports = ports with { Https = ports.Https ?? self.Ports.Https } };
             return new NodePlan(plan.Cluster, self, HostSettings.WithoutGrace(values));
         }
     }

@@ -25,9 +25,9 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
     public async Task<byte[]> WrapAsync(string name, InnerKey key, ReadOnlyMemory<byte> context, CancellationToken cancel)
     {
         IdentityRow? row = await FindAsync(name, cancel);
-        if (row is null && name == KeyName.Default)
+        if (row is null && KeyName.IsValid(name) && gate.ImplicitKmsKeys.Contains(name))
         {
-            await MakeDefaultAsync(cancel);
+            await CreateAsync(name, cancel);
             row = await FindAsync(name, cancel);
         }
 
@@ -81,10 +81,10 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
         return row;
     }
 
-    private async Task MakeDefaultAsync(CancellationToken cancel)
+    private async Task CreateAsync(string name, CancellationToken cancel)
     {
-        IamCaller caller = IamCaller.OfStore("", "the first upload with the default key");
-        var parameters = new Dictionary<string, string> { [EncryptionKeyActions.Name] = KeyName.Default };
+        IamCaller caller = IamCaller.OfStore("", "the first use of the key");
+        var parameters = new Dictionary<string, string> { [EncryptionKeyActions.Name] = name };
         try
         {
             await _api.RunAsync(caller, EncryptionKeyActions.Create, parameters, EncryptionKeyActions.All[EncryptionKeyActions.Create], cancel);

@@ -41,7 +41,9 @@ internal static class SettingOperations
                 await ShowAsync(request, bucket, setting);
                 break;
             case "PUT":
-                await ExecuteAsync(request, bucket, await ReadAsync(request, setting), setting.Conflict);
+                UpdateBucket change = await ReadAsync(request, setting);
+                await BucketEncryption.RequireUsableKeyAsync(request, change);
+                await ExecuteAsync(request, bucket, change, setting.Conflict);
 
                 // minio-js takes the 204 of PutBucketTagging for an error.
                 await request.Empty(MinioClients.Sent(request.Http.Request) ? StatusCodes.Status200OK : setting.PutStatus);

@@ -100,6 +100,9 @@ public sealed class Gate
     /// <summary>Keys for SSE-KMS.</summary>
     internal IKeyring Keyring { get; }
 
+    /// <summary>The names of the KMS keys that their first use creates.</summary>
+    internal IEnumerable<string> ImplicitKmsKeys => [KeyName.Default, _options.ImplicitKmsKey ?? KeyName.Default];
+
     internal AccountTurns Turns { get; } = new();
 
     private IReadOnlyList<CorsRule> DefaultCors { get; }

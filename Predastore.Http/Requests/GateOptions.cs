@@ -22,6 +22,9 @@ public record GateOptions
     /// <summary>True to refuse requests that are signed for another region.</summary>
     public bool StrictRegion { get; init; }
 
+    /// <summary>The name of a KMS key that its first use creates, like the default key; null for none.</summary>
+    public string? ImplicitKmsKey { get; init; }
+
     /// <summary>True to accept encryption keys of clients also over plain HTTP.</summary>
     public bool AllowsKeysOverHttp { get; init; }
 

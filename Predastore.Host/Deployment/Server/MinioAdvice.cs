@@ -1,6 +1,5 @@
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
-using Predastore.Host.Terminal;
 using Predastore.Http.Migration.Volume;
 using Predastore.Http.Minio.Volume;
 using static Predastore.Host.Deployment.Server.MinioImportStart;
@@ -35,26 +34,22 @@ internal static class MinioAdvice
 
     /// <summary>If all directories are MinIO's drives, this makes the checks of an import before <see cref="For"/>.</summary>
     /// <exception cref="StartupException">The import would be refused.</exception>
-    public static async Task RefuseUnimportableAsync(ServerSettings settings, CommandContext context, CancellationToken cancel)
+    public static async Task RefuseUnimportableAsync(ServerSettings settings, CancellationToken cancel)
     {
         if (settings is { MinioDrives: [], Folders: [var first, ..] }
             && settings.Folders.All(folder => MinioVolume.HasFormat(folder) && !Path.Exists(StorePaths.OwnOf(folder)))
-            && await FindRefusalAsync(settings.Folders, context, cancel) is { } refusal)
+            && await FindRefusalAsync(settings, cancel) is { } refusal)
             throw new StartupException($"{Untouched(first)} and cannot import as it is: {refusal}");
     }
 
     private static string Untouched(string folder) => $"{folder} contains MinIO data, which s3d has not touched";
 
-    private static async Task<string?> FindRefusalAsync(
-        IReadOnlyList<string> drives, CommandContext context, CancellationToken cancel)
+    private static async Task<string?> FindRefusalAsync(ServerSettings settings, CancellationToken cancel)
     {
-        var variables = new ServerVariables(context.Environment, context.Variables());
-        if (FindKeyServer(variables) is { } refusal)
-            return refusal;
-        (MinioKms kms, int? parity) = ReadVariables(variables, context.Environment);
         try
         {
-            var options = new VolumeImportOptions(drives, VolumeImportMode.Takeover) { Kms = kms, Parity = parity };
+            var options = new VolumeImportOptions(settings.Folders, VolumeImportMode.Takeover)
+            { Kms = settings.Kms, Parity = settings.MinioParity };
             await options.InspectAsync([], readsUsers: true, cancel);
             return null;
         }

@@ -5,7 +5,7 @@ using Predastore.Http.Minio.Volume;
 namespace Predastore.Host.Deployment.Server;
 
 /// <summary>
-/// Reads <c>--import-minio</c> and MinIO's variables, and checks the drives before a new store writes its first file.
+/// Reads <c>--import-minio</c>, and checks the drives before a new store writes its first file.
 /// </summary>
 internal static class MinioImportStart
 {
@@ -13,8 +13,6 @@ internal static class MinioImportStart
 
     /// <summary>The value of the setting if the flag has none, so that the data directories are MinIO's drives.</summary>
     public const string Takeover = "on";
-
-    private const string StorageClass = "MINIO_STORAGE_CLASS_STANDARD";
 
     private static readonly string[] KeyServers = ["MINIO_KMS_KES_ENDPOINT", "MINIO_KMS_SERVER"];
 
@@ -41,35 +39,15 @@ internal static class MinioImportStart
             : (directories, flag);
     }
 
-    /// <summary>MinIO's variables that only an import uses.</summary>
-    /// <exception cref="StartupException">One of them is invalid, or names a key server.</exception>
-    public static (MinioKms Kms, int? Parity) ReadVariables(ServerVariables variables, Func<string, string?> environment)
+    /// <exception cref="StartupException">The variables name a key server, so the drives cannot be imported.</exception>
+    public static void RefuseKeyServer(ServerVariables variables)
     {
-        if (FindKeyServer(variables) is { } refusal)
-            throw new StartupException($"{Flag}: {refusal}");
-        _ = variables.Find(MinioKms.Variable, $"{MinioKms.Variable}_FILE");
-
-        // MinIO's image names this file, whether or not it exists.
-        string? text = RootKey.Read(MinioKms.Variable, name =>
-            environment(name) is "kms_master_key" && !File.Exists("/run/secrets/kms_master_key") ? null : environment(name));
-        MinioKms kms = text is null ? MinioKms.None : MinioKms.TryParse(text) ?? throw new StartupException(
-            $"{MinioKms.Variable} is not a name, a colon and 32 bytes in Base64; use the value that MinIO had", ExitCode.Usage);
-        return (kms, variables.Find(StorageClass) is not { } given ? null
-            : MinioShape.ParseParity(given.Text) ?? throw given.Wrong("write it like EC:4, as MinIO had it"));
+        if (variables.Find(KeyServers) is { } server)
+        {
+            throw new StartupException($"{Flag}: {server.Source} is set, and the keys of KES and other key servers cannot be "
+                + $"used; {MinioVolumeException.MigrateOnline}");
+        }
     }
-
-    /// <summary>Says why the drives cannot be imported if the variables name a key server; null if they name none.</summary>
-    public static string? FindKeyServer(ServerVariables variables) => variables.Find(KeyServers) is { } server
-        ? $"{server.Source} is set, and the keys of KES and other key servers cannot be used; "
-            + MinioVolumeException.MigrateOnline
-        : null;
-
-    /// <summary>Null unless the import would make the drives enough to decrypt what MinIO's key has protected.</summary>
-    public static string? WarningOf(ServerSettings settings)
-        => settings is { MinioDrives: [_, ..], MinioVariables.Kms.Name.Length: > 0, MasterKeyFiles: [] }
-            ? $"the store keeps {MinioKms.Variable} under its master key, which is on the same drives, so whoever has the drives "
-                + "can decrypt MinIO's files too; to prevent that, add --encryption-key-file"
-            : null;
 
     /// <summary>Null if the server has nothing to do with MinIO's drives.</summary>
     /// <exception cref="StartupException">A data directory would be inside the drive.</exception>
@@ -88,8 +66,8 @@ internal static class MinioImportStart
                 : null;
         return new(settings.MinioDrives, settings.TakesOver ? VolumeImportMode.Takeover : VolumeImportMode.Volume)
         {
-            Kms = settings.MinioVariables.Kms,
-            Parity = settings.MinioVariables.Parity,
+            Kms = settings.Kms,
+            Parity = settings.MinioParity,
             BytesPerSecond = settings.Values.Of(ServerSetting.ImportLimit),
         };
     }

@@ -2,6 +2,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
+using Predastore.Http.Minio.Volume;
 using Predastore.Http.Protocol;
 using static Predastore.Host.Config.SettingTypes;
 
@@ -69,6 +70,13 @@ internal static class ServerSetting
         Variables = ["S3D_REGION", "MINIO_SITE_REGION", "MINIO_REGION_NAME", "MINIO_REGION"],
         DefaultText = StoreNote.DefaultRegion,
         Help = "The region of a new store.",
+    };
+
+    public static readonly SettingRow<int?> Parity = new(
+        Group, new("EC:N", given => MinioShape.ParseParity(given.Text) ?? throw given.Wrong("write it like EC:4")))
+    {
+        Variables = ["MINIO_STORAGE_CLASS_STANDARD"],
+        Help = "The minimum number of parity shards. A new store gets at least that many, and one with fewer does not start.",
     };
 
     public static readonly SettingRow<string?> ImportMinio = new(

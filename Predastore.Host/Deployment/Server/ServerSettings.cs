@@ -64,8 +64,11 @@ internal sealed record ServerSettings(
     /// <summary>The directories to import.</summary>
     public IReadOnlyList<string> MinioDrives => TakesOver ? Folders : MinioDirectory is { } only ? [only] : [];
 
-    /// <summary>What an import takes from MinIO's variables.</summary>
-    public (MinioKms Kms, int? Parity) MinioVariables { get; init; } = (MinioKms.None, null);
+    /// <summary>MinIO's static KMS key. An import decrypts with it, and clients name it.</summary>
+    public required MinioKms Kms { get; init; }
+
+    /// <summary>The parity that MinIO's standard storage class had; null if it is not given.</summary>
+    public int? MinioParity => Values.Of(ServerSetting.Parity);
 
     public string? SettingsFile => Values.Of(ServerSetting.Config) ?? Values.Of(ServerSetting.LocalConfig);
 
@@ -95,6 +98,8 @@ internal sealed record ServerSettings(
             variables);
         if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
             throw new StartupException("give either --config or --local-config", ExitCode.Usage);
+        if (values.Has(ServerSetting.ImportMinio))
+            MinioImportStart.RefuseKeyServer(variables);
         List<string> warnings = [.. notes];
         if (values.SourceOf(ServerSetting.ImportLimit) is { } limit && !values.Has(ServerSetting.ImportMinio))
             warnings.Add($"{limit.Source} has no effect without {MinioImportStart.Flag}; remove it");
@@ -114,9 +119,7 @@ internal sealed record ServerSettings(
                 ? []
                 : Array.ConvertAll(values.Of(NodeSetting.MasterKeyFiles), Path.GetFullPath),
             EventTargets = variables.EventTargets(warnings),
-            MinioVariables = values.Has(ServerSetting.ImportMinio)
-                ? MinioImportStart.ReadVariables(variables, context.Environment)
-                : (MinioKms.None, null),
+            Kms = MinioKmsVariable.Read(variables, context.Environment),
             Warnings = [],
         };
         settings.RequireOwnPorts(metrics: null);
@@ -140,6 +143,10 @@ internal sealed record ServerSettings(
     /// <summary>The warnings that hold for a node. Its settings may name the certificate.</summary>
     public IEnumerable<string> WarningsOf(ClientPorts ports)
         => Warnings.Where(warning => ports.Certificate is null || warning != CertificateSearch.Warning);
+
+    /// <summary>Gives a node what MinIO's variables configure.</summary>
+    public LocalNode AddTo(LocalNode node)
+        => node with { Ldap = Ldap, EventTargets = EventTargets, KmsKey = Kms.Name is "" ? null : Kms.Name };
 
     /// <summary>Adds the defaults with which clients of MinIO work. Its pages upload from any origin, with a signature.</summary>
     public SettingValues WithDefaults(SettingValues values) => values

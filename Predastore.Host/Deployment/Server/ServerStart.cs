@@ -48,7 +48,7 @@ internal sealed class ServerStart(
     private async Task<Membership[]> PlanNodeAsync(ServerSettings settings, StartAttempt attempt)
     {
         // 1. Read the directories. A host that is no member yet joins its cluster, or is a single server.
-        await MinioAdvice.RefuseUnimportableAsync(settings, context, attempt.Cancel);
+        await MinioAdvice.RefuseUnimportableAsync(settings, attempt.Cancel);
         HostDirectories found = await FindAsync(settings, attempt.Cancel);
         if (_last is not null && found.IsNew && flags.Contacts is [])
             throw new StartupException("the directories of this node are empty or unreadable now; mount its disks");
@@ -109,7 +109,7 @@ internal sealed class ServerStart(
             values = values.With(NodeSetting.NewDisks, settings.Values.Of(NodeSetting.NewDisks), named.Source);
         DirectorySetup setup = storage.SetupOf(member, deferred);
         LocalNode self = input.Describe(member, location, setup, settings.PortsOf(values, map.HostOf(member.Node)), values, root);
-        self = self with { MinioImport = import, Ldap = settings.Ldap, EventTargets = settings.EventTargets };
+        self = settings.AddTo(self) with { MinioImport = import };
         var plan = new NodePlan(map, self, WithFindings(values, member, storage, self));
         var run = new MemberRun(plan, location, root, keys.Root is not null, shared, rejected, attempt.Restart)
         {

@@ -22,7 +22,7 @@ internal static class ServerWarnings
                 : $"the cluster keeps its region {definition.Region}";
         }
 
-        if (MinioImportStart.WarningOf(settings) is { } exposed)
+        if (MinioKmsVariable.WarningOf(settings) is { } exposed)
             yield return exposed;
         if (definition.IsAlone)
         {

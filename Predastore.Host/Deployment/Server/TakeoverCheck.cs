@@ -54,7 +54,7 @@ internal static class TakeoverCheck
                 + "client reads them with their key.");
         }
 
-        if (MinioImportStart.WarningOf(settings) is { } exposed)
+        if (MinioKmsVariable.WarningOf(settings) is { } exposed)
             context.Error.WriteLine($"s3d: warning: {exposed}");
         bool fits = options.Mode != VolumeImportMode.Takeover || PrintPlan(survey, settings, flags, context.Out);
         foreach (string kind in survey.Unreadable)

@@ -22,8 +22,11 @@ internal sealed class KeyFeature(NodeContext context) : NodeFeature
         => ProblemKinds.KeyMissing.OfThisNode(_watch.Warnings())
             .Concat(ProblemKinds.VaultFails.OfThisNode([_gateway?.VaultTrouble]));
 
-    public override S3EndpointOptions Configure(S3EndpointOptions gateway)
-        => context.Plan.Settings.Has(NodeSetting.Vault) ? gateway with { Vault = VaultOf(context.Plan.Settings) } : gateway;
+    public override S3EndpointOptions Configure(S3EndpointOptions gateway) => gateway with
+    {
+        Vault = context.Plan.Settings.Has(NodeSetting.Vault) ? VaultOf(context.Plan.Settings) : null,
+        ImplicitKmsKey = context.Plan.Self.KmsKey,
+    };
 
     public override IEnumerable<AdminAction> Actions(Gate gate)
         => context.WithNames(new MasterKeyAdmin(context.Node, context.Membership).Actions());

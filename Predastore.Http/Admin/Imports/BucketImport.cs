@@ -190,7 +190,7 @@ internal sealed class BucketImport(Gate gate, string account, bool dryRun, bool 
     private async Task<string?> KeyFaultAsync(string? keyId, CancellationToken cancel)
     {
         string name = KeyName.Of(keyId ?? KeyName.Default);
-        if (name == KeyName.Default || name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal))
+        if (gate.ImplicitKmsKeys.Contains(name) || name.StartsWith(VaultKeyring.Prefix, StringComparison.Ordinal))
             return null;
         var query = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityEncryptionKey, Id = name } } };
         IdentityRow key = (await gate.Store.QueryAsync(new Query { FindIdentities = query }, cancel)).Identities[0];

@@ -38,8 +38,7 @@ internal static class McEncryptionKeys
         string name = asked.Parameters("key-id").FirstOrDefault(KeyName.Default);
         IdentityRow? key = await FindAsync(call, name);
 
-        // The default key is created by its first use.
-        if (key is null && name != KeyName.Default)
+        if (key is null && !call.Gate.ImplicitKmsKeys.Contains(name))
             throw new IamError("kms:KeyNotFound", 404, $"The key {name} does not exist.");
         var status = new JsonObject { ["key-id"] = name };
         if (key is { Inactive: true })

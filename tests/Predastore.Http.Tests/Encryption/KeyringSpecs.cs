@@ -130,6 +130,34 @@ public sealed class KeyringSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Equal((InnerSealKind.InnerSealKms, key, 49), (found.Version.InnerSeal.Kind, found.Version.InnerSeal.KeyId, found.Version.InnerSeal.Key.Length));
     }
 
+    [Fact]
+    public async Task Default_key_should_be_refused_unless_uploads_work_with_it()
+    {
+        (string disabled, string bucket) = await MakeAsync();
+        await door.AdminAsync("SetEncryptionKeyStatus", ("KeyName", disabled), ("Status", "Disabled"));
+        await using WireDoor named =
+            await WireDoor.StartAsync(beside: door.Door, change: options => options with { ImplicitKmsKey = "app-key" });
+
+        Assert.Equal("KMS.NotFoundException", (await SetAsync("app-kye")).Code);
+        Assert.Equal("KMS.NotFoundException", (await SetAsync("vault/none")).Code);
+        Assert.Equal("KMS.DisabledException", (await SetAsync(disabled)).Code);
+        Assert.DoesNotContain(KeyId, (await PutAsync($"/{bucket}/k")).Headers.Keys);
+
+        Assert.Equal(200, (await SetAsync("app-key")).Status);
+        Assert.Equal("app-key", (await PutAsync($"/{bucket}/k")).Headers[KeyId]);
+
+        Task<RawAnswer> SetAsync(string key)
+        {
+            byte[] document = Encoding.UTF8.GetBytes("<ServerSideEncryptionConfiguration><Rule>"
+                + $"<ApplyServerSideEncryptionByDefault><SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>{key}"
+                + "</KMSMasterKeyID></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>");
+            return (named.Call("PUT", $"/{bucket}", document) with
+            {
+                Query = ["encryption"], Headers = [("Content-MD5", Convert.ToBase64String(MD5.HashData(document)))],
+            }).SendAsync();
+        }
+    }
+
     private static (string Name, string Value)[] Header(string name, string value) => value.Length == 0 ? [] : [(name, value)];
 
     private async Task<(string Key, string Bucket)> MakeAsync()
