@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Predastore.Host.Config;
 using Predastore.Host.Deployment.ClusterFiles;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Deployment.Server;
 using Predastore.Host.Setup;
 using Predastore.Host.Terminal;
 
@@ -31,6 +32,8 @@ internal static class RunCommand
     private static async Task<ExitCode> RunAsync(CommandContext context, SettingValues given, CancellationToken cancellation)
     {
         context = context.WithLastingOutput();
+        foreach (string warning in new ServerVariables(context.Environment, context.Variables()).UnknownOwn())
+            context.Error.WriteLine($"s3d: warning: {warning}");
         LocalCluster? local = null;
         if (given.Of(FileSetting.ConfigFile) is not { } config)
         {

@@ -31,7 +31,7 @@ internal static class ServerCommand
             + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD. It keeps the master key with "
             + "the data, unless --encryption-key-file names a file, which a new store creates. It also reads MinIO's "
             + "variables, such as MINIO_ROOT_USER, MINIO_ROOT_PASSWORD, MINIO_VOLUMES, MINIO_OPTS and MINIO_CONFIG_ENV_FILE, "
-            + $"and {string.Join(", ", OwnVariables())}.")
+            + $"and {string.Join(", ", WithoutFlag())}.")
         {
             directories, check, verbose, quiet, anonymous,
         };
@@ -71,6 +71,6 @@ internal static class ServerCommand
     }
 
     // The help of a flag names its variable.
-    private static IEnumerable<string> OwnVariables() => ServerSetting.All.Where(row => row.Flag is "")
-        .SelectMany(row => row.Variables).Where(name => name.StartsWith("S3D_", StringComparison.Ordinal));
+    private static IEnumerable<string> WithoutFlag() => ServerSetting.All.Where(row => row.Flag is "")
+        .SelectMany(row => row.Variables).Where(name => name.StartsWith(OwnVariables.Prefix, StringComparison.Ordinal));
 }

@@ -6,7 +6,7 @@ namespace Predastore.Host.Config;
 internal sealed record ClusterLayout(int Data, int Parity, int Replicas)
 {
     // More data shards save little space, and every read needs that many disks.
-    private const int DataMax = 8;
+    public const int DataMax = 8;
 
     /// <summary>
     /// The recommended layout. Each shard is on a host of its own, so the parity shards are what the cluster survives: two hosts

@@ -254,6 +254,15 @@ internal static class NodeSetting
         : throw given.Wrong("set it to ignore, or leave it unset; 's3d admin public-access set --acls honour' switches it off")))
     { Variables = ["S3D_PUBLIC_ACLS"], Help = "Makes all buckets ignore public ACLs." };
 
+    public static readonly SettingRow<bool> RootAccess = new(Local, Switch with { Name = "on or off" })
+    {
+        Variables = ["S3D_ROOT_ACCESS", "MINIO_API_ROOT_ACCESS"],
+        Default = true,
+        DefaultText = "on",
+        Help = "With off, the node refuses the root key, its sessions, and the other access keys of the root user. Add an "
+            + "administrator first.",
+    };
+
     // Older releases started with any value, so a wrong one gives only a warning.
     public static readonly SettingRow<bool?> Compression = new(Local, new("on or off", given => given.Switch))
     {

@@ -32,6 +32,7 @@ internal static class BuiltInStart
             throw new StartupException($"{folder} has the built-in cluster; import into a new directory", ExitCode.Usage);
         var local = LocalCluster.Prepare(folder, context.Time);
         ClusterFile file = ClusterFile.Load(local.ConfigFile);
+        settings.Parity.Require(file.Rs.Parity);
         AuthEntry admin = file.Auths.First(auth => auth.IsAdmin);
         if (settings.Root is { } root)
             admin = admin with { AccessKeyId = root.Id, SecretAccessKey = root.Secret };

@@ -38,18 +38,24 @@ public sealed class FixedAccounts
 {
     private readonly Dictionary<string, AccessKey> _keys;
     private readonly Dictionary<string, Account> _accounts = [];
+    private readonly bool _allowsRoot;
 
-    public FixedAccounts(IEnumerable<AccessKey> keys, IEnumerable<string>? revoked = null)
+    public FixedAccounts(IEnumerable<AccessKey> keys, IEnumerable<string>? revoked = null, bool allowsRoot = true)
     {
+        _allowsRoot = allowsRoot;
         _keys = keys.ToDictionary(key => key.Id, StringComparer.Ordinal);
         foreach (AccessKey key in _keys.Values)
             _accounts[key.Account.Id] = key.Account;
-        foreach (string id in revoked ?? [])
+        string[] closed = [.. _keys.Values.Where(key => RefusesRootOf(key.Account)).Select(key => key.Id)];
+        foreach (string id in closed.Concat(revoked ?? []))
             _keys.Remove(id);
     }
 
     /// <summary>All of them, by id.</summary>
     public IEnumerable<Account> Accounts => _accounts.Values.OrderBy(account => account.Id, StringComparer.Ordinal);
+
+    /// <summary>True if no key may sign as the root user of this account, because root access is switched off.</summary>
+    public bool RefusesRootOf(Account account) => !_allowsRoot && account.IsAdmin;
 
     /// <summary>The key of that id; null if there is none.</summary>
     public AccessKey? FindKey(string accessKeyId) => _keys.GetValueOrDefault(accessKeyId);

@@ -270,7 +270,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     {
         if (rows.Find(IdentityType.IdentityKey, id) is not { Inactive: false } key || IsOver(key.ExpiresMs))
             return null;
-        if (AccountOf(key.Account, rows) is not { } account)
+        if (AccountOf(key.Account, rows) is not { } account || (key.Owner == key.Account && file.RefusesRootOf(account)))
             return null;
         PolicyPrincipal principal;
         if (key.Owner == key.Account)

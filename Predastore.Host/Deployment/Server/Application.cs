@@ -80,6 +80,8 @@ internal sealed class Application(
         // Settings that cannot work must not become those of a cluster, and must not cost a token.
         (ClientPorts clients, SharedSettings shared) = await own.CheckAsync(
             SharedSettings.None, FeatureLevels.Max, attempt.Cancel);
+        if (flags is { List: { } list, Token: null })
+            _ = settings.Parity.LayoutFor(list.DiskCounts);
         PeerPorts? ports = flags.Ports.Apply(null, settings);
         var address = new OwnAddress(flags, settings.Address.Host);
         string host = await address.FindNamedAsync(attempt.Cancel)

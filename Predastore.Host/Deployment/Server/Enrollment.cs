@@ -99,7 +99,8 @@ internal sealed class Enrollment(
         if (!empty.Select(applicant => applicant.Host).SequenceEqual(self.Hosts))
             return false;
         string region = settings.Region ?? StoreNote.DefaultRegion;
-        ClusterDefinition definition = AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared);
+        ClusterDefinition definition =
+            settings.Parity.ApplyTo(AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared));
         if (_takeover is not null)
             definition = await CheckDrivesAsync(_takeover, definition, client, others, cancel);
         var keys = new StoreKeys(StorePaths.OwnOf(settings.AllDirectories[0]));
@@ -112,6 +113,7 @@ internal sealed class Enrollment(
     private async Task<ClusterDefinition> CheckDrivesAsync(
         TakeoverFormation takeover, ClusterDefinition definition, PeerClient client, HostPort[] others, CancellationToken cancel)
     {
+        (int, int) usual = (definition.Data, definition.Parity);
         try
         {
             definition = await takeover.CheckAsync(definition, client, others, cancel);
@@ -123,7 +125,7 @@ internal sealed class Enrollment(
             throw;
         }
 
-        if (definition.IsSchemeChosen)
+        if ((definition.Data, definition.Parity) != usual)
             await context.Error.WriteLineAsync(
                 $"s3d: {TakeoverLayout.Explain(new(definition.Data, definition.Parity, 0))}", cancel);
         return definition;

@@ -16,6 +16,9 @@ internal sealed partial record HostList(ILookup<string, string> Directories, boo
     public IReadOnlyList<string> Hosts { get; } =
         [.. Directories.Select(host => host.Key).OrderBy(host => host.Length).ThenBy(host => host, StringComparer.Ordinal)];
 
+    /// <summary>The number of directories of each host.</summary>
+    public int[] DiskCounts => [.. Directories.Select(host => host.Count())];
+
     /// <exception cref="StartupException">The words do not describe a cluster.</exception>
     public static HostList Parse(IEnumerable<string> words)
     {

@@ -5,25 +5,39 @@ using Predastore.Http.Identity;
 namespace Predastore.Host.Deployment.Server;
 
 /// <summary>
-/// Reads MinIO's LDAP variables. Unusable ones give a warning and change nothing, because earlier releases started with them.
+/// Reads MinIO's LDAP variables. Unusable ones stop the start, because the stored configuration may admit more users.
 /// </summary>
 internal sealed class LdapVariables(ServerVariables variables)
 {
     public const string Prefix = "MINIO_IDENTITY_LDAP_";
 
+    // MinIO lets each of these override its stored configuration.
+    private static readonly string[] Restrictions =
+    [
+        "USER_DN_SEARCH_BASE_DN", "USER_DN_SEARCH_FILTER", "GROUP_SEARCH_BASE_DN", "GROUP_SEARCH_FILTER", "SERVER_STARTTLS",
+        "SERVER_INSECURE", "TLS_SKIP_VERIFY",
+    ];
+
     /// <summary>Null if the stored configuration stays as it is.</summary>
-    public LdapEnvironment? Read(List<string> warnings)
+    /// <exception cref="StartupException">They are invalid or incomplete.</exception>
+    public LdapEnvironment? Read()
     {
+        if (Switch("ENABLE") == false)
+            return new LdapEnvironment(null);
+        if (Text("SERVER_ADDR") is not { Length: > 0 } address)
+        {
+            return variables.Find([.. Restrictions.Select(name => Prefix + name)]) is { } alone
+                ? throw alone.Wrong($"it has no effect without {Prefix}SERVER_ADDR; give the whole configuration, or remove it")
+                : null;
+        }
+
         try
         {
-            if (Switch("ENABLE") == false)
-                return new LdapEnvironment(null);
-            return Text("SERVER_ADDR") is { Length: > 0 } address ? new LdapEnvironment(ChangeOf(address)) : null;
+            return new LdapEnvironment(ChangeOf(address));
         }
-        catch (Exception error) when (error is IamError or StartupException)
+        catch (IamError error)
         {
-            warnings.Add($"the variables {Prefix}* have no effect: {error.Message}");
-            return null;
+            throw new StartupException($"the variables {Prefix}* are invalid: {error.Message}", ExitCode.Usage);
         }
     }
 

@@ -80,7 +80,7 @@ internal static class MinioImportStart
             return null;
         MinioFacts facts = await GuardAsync(() => options.InspectAsync([], readsUsers: true, cancel));
         int disks = settings.Folders.Count;
-        return settings.TakesOver ? TakeoverLayout.Adopt(ClusterLayout.For(1, disks), facts, disks) : null;
+        return settings.TakesOver ? TakeoverLayout.Adopt(settings.Parity.LayoutFor(disks), facts, disks) : null;
     }
 
     /// <exception cref="StartupException">The check has refused the drives.</exception>

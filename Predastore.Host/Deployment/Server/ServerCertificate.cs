@@ -28,9 +28,9 @@ internal sealed record ServerCertificate(CertificateFiles? Files, string Source 
         if (cert is not null)
             return new(new CertificateFiles(Path.GetFullPath(cert), Path.GetFullPath(key!)), "--tls-cert and --tls-key");
         if (given.SourceOf(ServerSetting.CertsDirectory) is { } directory)
-            return In(directory);
+            return In(directory, mayBeEmpty: false);
         if (given.SourceOf(ServerSetting.MinioConfig) is { } config)
-            return In(new Given(config.Source, Path.Combine(config.Text, "certs")));
+            return In(new Given(config.Source, Path.Combine(config.Text, "certs")), mayBeEmpty: true);
 
         // This certificate may belong to a MinIO on the same machine, and HTTPS would lock out the clients of this server.
         string? ofMinio = variables.Find("HOME", "USERPROFILE") is { } home ? Path.Combine(home.Text, ".minio", "certs") : null;
@@ -43,8 +43,8 @@ internal sealed record ServerCertificate(CertificateFiles? Files, string Source 
         };
     }
 
-    // Manifests for MinIO pass the flag with or without a certificate.
-    private static ServerCertificate In(Given given)
+    // An empty directory may be a missing mount. One with CAs has a purpose without a certificate, and so has --config-dir.
+    private static ServerCertificate In(Given given, bool mayBeEmpty)
     {
         if (LocalPaths.WhyUnexpanded(given.Text, ".") is { } why)
             throw given.Wrong(why);
@@ -53,7 +53,7 @@ internal sealed record ServerCertificate(CertificateFiles? Files, string Source 
         if (FilesIn(folder) is { } files)
             return new(files with { Others = extras.Certificates }, given.Source) { Extras = extras };
         string problem = $"{folder} has neither public.crt nor tls.crt";
-        return !given.IsFlag || HasKeyFiles(folder, given)
+        return !given.IsFlag || HasKeyFiles(folder, given) || (!mayBeEmpty && extras.Authorities.Count == 0)
             ? throw given.Wrong($"{problem}; put the certificate there, or omit the option to serve plain HTTP")
             : new(Files: null)
             {

@@ -35,6 +35,8 @@ internal static class ServerCheck
         if (ports.Certificate is { } certificate)
             _ = new PublicCertificate(certificate);
         NatsLogin.Check(values);
+        if (settings.MinioParity is not null)
+            CheckParity(settings, flags);
         foreach (string file in settings.MasterKeyFiles)
             context.Out.WriteLine($"master key: {file} ({string.Join(", ", NodeFiles.CheckMasterKeys([file]))})");
         foreach (string warning in settings.WarningsOf(ports))
@@ -47,14 +49,27 @@ internal static class ServerCheck
         return ExitCode.Ok;
     }
 
-    // Only the member file has the shared settings. Among the directories of a host list, it is in those of this host.
+    // Among the directories of a host list, the store is in those of this host.
+    private static IEnumerable<HostDirectories> Candidates(ServerSettings settings, ClusterFlags flags)
+        => (flags.List?.Directories.Select(ServerWords.Folders) ?? [settings.Folders])
+            .DistinctBy(directories => string.Join('\n', directories))
+            .Select(directories => HostDirectories.Read(directories, settings.Disks.MetadataDirectory, probes: false));
+
+    private static void CheckParity(ServerSettings settings, ClusterFlags flags)
+    {
+        if (Candidates(settings, flags).Select(found => found.State?.Definition.Parity ?? found.Note?.Parity)
+            .FirstOrDefault(parity => parity is not null) is int stored)
+            settings.Parity.Require(stored);
+        else if (flags is { Join: null, Token: null })
+            _ = settings.Parity.LayoutFor(flags.List?.DiskCounts ?? [Math.Max(1, settings.Folders.Count)]);
+    }
+
+    // Only the member file has the shared settings.
     private static void List(
         ServerSettings settings, ClusterFlags flags, HostSettings host, SettingValues values, TextWriter output)
     {
-        IEnumerable<IReadOnlyList<string>> candidates = flags.List?.Directories.Select(ServerWords.Folders) ?? [settings.Folders];
-        ClusterDefinition? definition = candidates.DistinctBy(directories => string.Join('\n', directories))
-            .Select(directories => HostDirectories.Read(directories, settings.Disks.MetadataDirectory, probes: false).State)
-            .FirstOrDefault(state => state is not null)?.Definition;
+        ClusterDefinition? definition =
+            Candidates(settings, flags).Select(found => found.State).FirstOrDefault(state => state is not null)?.Definition;
         if (definition is not null)
             values = host.Resolve(definition, definition.Settings);
         foreach (SettingRow row in ServerSetting.All)

@@ -36,8 +36,8 @@ internal static class ServerSetting
         Help = "Where the console listens, or off.",
     };
 
-    public static readonly SettingRow<bool?> Browser = new(Group, new("on or off", given => given.Switch))
-    { Variables = ["MINIO_BROWSER"], Help = "With off, there is no console." };
+    public static readonly SettingRow<bool> Browser = new(Group, Switch with { Name = "on or off" })
+    { Variables = ["MINIO_BROWSER"], Default = true, DefaultText = "on", Help = "With off, there is no console." };
 
     public static readonly SettingRow<string?>
         TlsCert = new(Group, SettingTypes.File)

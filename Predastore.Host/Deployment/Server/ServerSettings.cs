@@ -70,6 +70,8 @@ internal sealed record ServerSettings(
     /// <summary>The parity that MinIO's standard storage class had; null if it is not given.</summary>
     public int? MinioParity => Values.Of(ServerSetting.Parity);
 
+    public RequiredParity Parity => new(Values);
+
     public string? SettingsFile => Values.Of(ServerSetting.Config) ?? Values.Of(ServerSetting.LocalConfig);
 
     /// <summary>True if <see cref="SettingsFile"/> applies at every start of a cluster member too, and is never shared.</summary>
@@ -88,14 +90,19 @@ internal sealed record ServerSettings(
         var variables = new ServerVariables(context.Environment, context.Variables());
         var opts = new MinioOpts(variables.Find(MinioOpts.Variable)?.Text ?? "");
         Dictionary<SettingRow, Given?> inOpts = new SettingRow[]
-        { ServerSetting.Address, ServerSetting.ConsoleAddress, ServerSetting.CertsDirectory }
-            .ToDictionary(row => row, row => opts.Take(row.FlagNames));
+        {
+            ServerSetting.Address, ServerSetting.ConsoleAddress, ServerSetting.CertsDirectory, ServerSetting.TlsCert,
+            ServerSetting.TlsKey, NodeSetting.AuditLog,
+        }.ToDictionary(row => row, row => opts.Take(row.FlagNames));
         (directories, Given? import) = MinioImportStart.Untangle(
             directories, flagOf(ServerSetting.ImportMinio), variables.Find(ServerSetting.Volumes.Variables) is not null);
         SettingValues values = Complete(
             SettingValues.Read(ServerSetting.All, row => (row == ServerSetting.ImportMinio ? import : flagOf(row))
                 ?? variables.Find(row.Variables) ?? inOpts.GetValueOrDefault(row)),
             variables);
+        if (opts.Take(NodeSetting.MasterKeyFiles.FlagNames) is { } key
+            && flagOf(NodeSetting.MasterKeyFiles) is null && !values.Of(NodeSetting.MasterKeyFiles).Contains(key.Text))
+            throw key.Wrong($"it has no effect there; put it on the command line, or set {NodeSetting.KeyFileVariable}");
         if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
             throw new StartupException("give either --config or --local-config", ExitCode.Usage);
         if (values.Has(ServerSetting.ImportMinio))
@@ -105,11 +112,9 @@ internal sealed record ServerSettings(
             warnings.Add($"{limit.Source} has no effect without {MinioImportStart.Flag}; remove it");
         string[] words = directories is [] ? VolumesOf(values, context, warnings) : directories;
         bool isCluster = words.Any(word => word.Contains("://", StringComparison.Ordinal));
-        if (values.SourceOf(ServerSetting.Browser) is { Switch: null } browser)
-            warnings.Add($"MINIO_BROWSER: \"{browser.Text}\" has no effect; write on or off");
         var settings = new ServerSettings(
             values, ServerCertificate.Find(values, variables), RootKey.Find(context.Environment),
-            new LdapVariables(variables).Read(warnings))
+            new LdapVariables(variables).Read())
         {
             Folders = isCluster || (words is [] && values.Has(ServerSetting.MetadataDirectory)) ? [] : ServerWords.Folders(words),
             Urls = isCluster ? words : [],
@@ -197,7 +202,7 @@ internal sealed record ServerSettings(
 
     private static HostPort? ConsoleOf(SettingValues values) => values.SourceOf(ServerSetting.ConsoleAddress) switch
     {
-        var given when given?.Text == "off" || values.Of(ServerSetting.Browser) == false => null,
+        var given when given?.Text == "off" || !values.Of(ServerSetting.Browser) => null,
         { } given => ServerWords.Address(given),
         _ => values.Of(ServerSetting.Address) is var s3 && s3.Port == DefaultConsolePort
             ? s3 with { Port = DefaultConsolePort + 1 }

@@ -64,6 +64,12 @@ internal sealed class ServerStart(
         MemberState state = saved ?? StoreInput.StateOf(found, settings.Region);
         VolumeImportOptions? import = MinioImportStart.OptionsOf(settings);
 
+        // A restart within the process must not stop the store after an administrator has chosen another scheme.
+        if (found.IsNew && isAlone)
+            state = state with { Definition = settings.Parity.ApplyTo(state.Definition) };
+        else if (_last is null)
+            settings.Parity.Require(state.Definition.Parity);
+
         // For an existing store, only its metadata knows whether an import has begun.
         if (found.IsNew && isAlone && await MinioImportStart.CheckAsync(settings, attempt.Cancel) is { } adopted)
         {

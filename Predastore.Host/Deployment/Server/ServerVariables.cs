@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Minio.Mc;
@@ -5,26 +6,10 @@ using Predastore.Http.Minio.Mc;
 namespace Predastore.Host.Deployment.Server;
 
 /// <summary>
-/// The environment of <c>s3d server</c>. It notes what was asked for, so that no variable of MinIO is ignored in silence.
+/// The environment of <c>s3d server</c>. It notes what was asked for, so that no variable is ignored in silence.
 /// </summary>
-internal sealed class ServerVariables(Func<string, string?> environment, IEnumerable<string> names)
+internal sealed partial class ServerVariables(Func<string, string?> environment, IEnumerable<string> names)
 {
-    private const string OfMinio = "MINIO_";
-
-    // What to do instead, by the beginning of the name.
-    private static readonly (string Prefix, string Advice)[] Advices =
-    [
-        (NotifyVariables.Prefix, "a webhook, NATS, Kafka or AMQP target needs MINIO_NOTIFY_KIND_ENABLE_ID=on, "
-            + "and the same ID on its other variables"),
-        ("MINIO_IDENTITY_OPENID_", "add the provider with 's3d admin provider add --console'"),
-        (LdapVariables.Prefix, "'s3d admin ldap show' shows the LDAP configuration in force"),
-        ("MINIO_KMS_", "objects are always encrypted, and 's3d admin encryption-key add' adds keys for SSE-KMS"),
-        ("MINIO_COMPRESS", "compression applies to all content that shrinks, including SSE-S3 but never SSE-C or SSE-KMS, "
-            + "and 's3d admin compression set' turns it off for a bucket"),
-        ("MINIO_PROMETHEUS_", "--metrics opens a port for Prometheus"),
-        ("MINIO_STORAGE_CLASS_", "the number of directories determines the parity"),
-    ];
-
     // The store never looks for updates. Kubernetes sets the others for a service that is called minio.
     private static readonly string[] Harmless = ["MINIO_UPDATE", "MINIO_SERVICE_", "MINIO_PORT"];
 
@@ -55,12 +40,41 @@ internal sealed class ServerVariables(Func<string, string?> environment, IEnumer
         return targets;
     }
 
-    /// <summary>Lines about the variables of MinIO that nobody has asked for.</summary>
-    public IEnumerable<string> Unused() => names
-        .Where(name => name.StartsWith(OfMinio, StringComparison.Ordinal) && !_asked.Contains(name))
-        .Where(name => !Harmless.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal)))
-        .Order(StringComparer.Ordinal)
-        .GroupBy(name => Array.Find(Advices, known => name.StartsWith(known.Prefix, StringComparison.Ordinal)).Advice)
-        .Select(group => $"{string.Join(", ", group)} {(group.Count() > 1 ? "have" : "has")} no effect in Predastore"
-            + (group.Key is null ? "" : $"; {group.Key}"));
+    /// <summary>Warnings about the variables that nobody has asked for.</summary>
+    /// <exception cref="StartupException">The store would be less safe, or other than meant, without some of them.</exception>
+    public string[] Unused() => Judge(
+        from name in names
+        where name.StartsWith(MinioVariables.Prefix, StringComparison.Ordinal) && !_asked.Contains(name)
+            && !Harmless.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+        select new Ignored(
+            name, MinioVariables.AdviceFor(name),
+            Stops: FindSetting(name) is { } given && MinioVariables.Protects(given, FindSetting)));
+
+    /// <summary>As <see cref="Unused"/> for a node with a cluster file. MinIO's variables may be meant for a MinIO.</summary>
+    public string[] UnknownOwn() => Judge([]);
+
+    private string[] Judge(IEnumerable<Ignored> ofMinio)
+    {
+        IEnumerable<Ignored> own =
+            from name in names
+            where name.StartsWith(OwnVariables.Prefix, StringComparison.OrdinalIgnoreCase) && !OwnVariables.IsKnown(name)
+            let meant = FindSetting(name) is null ? null : OwnVariables.Meant(name)
+            select new Ignored(name, meant is null ? null : $"use {meant}", Stops: meant is not null);
+        ILookup<bool, string> lines = ofMinio.Concat(own).OrderBy(one => one.Name, StringComparer.Ordinal)
+            .GroupBy(one => (one.Stops, one.Advice), one => one.Name)
+            .ToLookup(same => same.Key.Stops, same => $"{string.Join(", ", same)} {(same.Count() > 1 ? "have" : "has")} "
+                + $"no effect in Predastore{(same.Key.Advice is { } advice ? $"; {advice}" : "")}");
+        return lines.Contains(true)
+            ? throw new StartupException($"{string.Join(". ", lines[true])}. To start, remove what has no effect", ExitCode.Usage)
+            : [.. lines[false]];
+    }
+
+    // Null if the variable is empty, or if Kubernetes has set it for a service.
+    private Given? FindSetting(string name)
+        => Given.Find(environment, name) is { } given && !ServiceLink().IsMatch($"{name}={given.Text}") ? given : null;
+
+    [GeneratedRegex(@"\A\w+_(SERVICE_(HOST|PORT\w*)=|PORT_\d+_(TCP|UDP|SCTP)\w*=|PORT=(tcp|udp|sctp)://)")]
+    private static partial Regex ServiceLink();
+
+    private sealed record Ignored(string Name, string? Advice, bool Stops);
 }

@@ -76,8 +76,8 @@ internal static class TakeoverCheck
 
     private static bool PrintPlan(VolumeSurvey survey, ServerSettings settings, ClusterFlags flags, TextWriter output)
     {
-        int[] disks = [.. flags.List?.Directories.Select(host => host.Count()) ?? [settings.Folders.Count]];
-        var usual = ClusterLayout.For(disks.Length, disks.Min());
+        int[] disks = flags.List?.DiskCounts ?? [settings.Folders.Count];
+        ClusterLayout usual = settings.Parity.LayoutFor(disks);
         ClusterLayout layout = TakeoverLayout.Adopt(usual, survey.Facts, disks.Sum()) ?? usual;
         double capacity = Math.Max(1, survey.LocalCapacity) / FormatFactor, factor = TakeoverLayout.SizeFactor(layout);
         double coded = survey.LocalBytes * factor / capacity, used = survey.Facts.UsedShare;

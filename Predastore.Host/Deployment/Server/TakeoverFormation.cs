@@ -30,7 +30,8 @@ internal sealed class TakeoverFormation(VolumeImportOptions options)
         MinioFacts facts = await MinioImportStart.GuardAsync(
             () => options.InspectAsync(others.Select(DrivesOf), readsUsers: false, cancel));
         int disks = definition.Members.Sum(member => member.Disks.Count);
-        return TakeoverLayout.Adopt(definition.Recommended(), facts, disks) is { } adopted
+        ClusterLayout usual = definition.Recommended() with { Data = definition.Data, Parity = definition.Parity };
+        return TakeoverLayout.Adopt(usual, facts, disks) is { } adopted
             ? definition.WithChosenScheme(adopted)
             : definition;
 

@@ -13,7 +13,7 @@ internal static class RootAccounts
         auths.Select(auth => new AccessKey(
             auth.AccessKeyId, auth.SecretAccessKey,
             new Account(auth.AccountId, auth.DisplayName, auth.CanonicalId, auth.Email, auth.IsAdmin))),
-        settings.Of(NodeSetting.RevokedRootKeys).Intersect(Revocable(auths)));
+        settings.Of(NodeSetting.RevokedRootKeys).Intersect(Revocable(auths)), settings.Of(NodeSetting.RootAccess));
 
     public static IEnumerable<string> WarningsOf(IReadOnlyList<AuthEntry> auths, SettingValues settings)
         => settings.Of(NodeSetting.RevokedRootKeys).Except(Revocable(auths)).Select(

@@ -34,8 +34,10 @@ internal sealed class EventFeature(NodeContext context, IAlertDelivery alerts) :
         Gate gate = gateway.Gate;
         if (context.Node.LeaderRows is { } rows)
         {
+            SinkOpener open =
+                NotifyVariables.WithoutSwitchedOff(TargetAccess.Opener(gate.Masters), context.Plan.Self.EventTargets);
             yield return new EventDispatcher(
-                rows, TargetAccess.Opener(gate.Masters), TimeProvider.System, context.Loggers.CreateLogger<EventDispatcher>(),
+                rows, open, TimeProvider.System, context.Loggers.CreateLogger<EventDispatcher>(),
                 gate.Identities.File.FindKeyIdOf).Job;
         }
 

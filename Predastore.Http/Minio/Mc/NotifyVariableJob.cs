@@ -50,8 +50,8 @@ public sealed class NotifyVariableJob(
         McStoredTarget? stored = rows.Find(row => row.Name == name) is { } found ? new(found, gate.Masters) : null;
         if (variables.Target is not { } target)
         {
-            return stored is null ? null : $"{variables.Switch} is off, but the store has the target {name}: "
-                + $"remove the variable, or run 's3d admin events remove --name {name}'";
+            return stored is null ? null : $"{variables.Switch} is off, but the store has the target {name}, whose "
+                + $"events are queued and not sent: remove the variable, or run 's3d admin events remove --name {name}'";
         }
 
         try

@@ -1,3 +1,4 @@
+using Predastore.Actors.Events;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Events;
@@ -16,6 +17,11 @@ public sealed record TargetVariables(string Switch, TargetKind? Kind, string Id)
 
     /// <summary>Names the variable that cannot be honoured. It has no value, because that may be a secret.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>True if the variables switch this stored target off.</summary>
+    public bool SwitchesOff(TargetRow stored)
+        => this is { Target: null, Refusal: null } && Kind == stored.Kind
+            && stored.Name == TargetNames.OfMinio(Id, stored.Kind, [stored]);
 }
 
 /// <summary>
@@ -67,6 +73,12 @@ public static class NotifyVariables
 
         return all;
     }
+
+    /// <summary>Keeps a node from connecting to the targets that its variables switch off. Their events stay queued.</summary>
+    public static SinkOpener WithoutSwitchedOff(SinkOpener open, IReadOnlyList<TargetVariables> variables)
+        => (target, cancel) => variables.FirstOrDefault(one => one.SwitchesOff(target)) is { } off
+            ? Task.FromException<IEventSink>(new IOException($"{off.Switch} is off"))
+            : open(target, cancel);
 
     private static TargetVariables Read(
         TargetVariables target, bool? isOn, Func<string, string> spell, Func<string, string?> find)

@@ -162,7 +162,7 @@ public sealed class VolumeImportFaultSpecs : VolumeImportBench
         Assert.Matches("MINIO_KMS_SECRET_KEY.*s3d admin migrate", await FailedStartAsync(Volume, Flag, Volume));
         Assert.Matches("cannot import as it is.*MINIO_KMS_SECRET_KEY", await FailedStartAsync(Volume));
         Server.Variables["MINIO_KMS_KES_ENDPOINT"] = "https://127.0.0.1:7373";
-        Assert.Contains("cannot import as it is: MINIO_KMS_KES_ENDPOINT is set", await FailedStartAsync(Volume));
+        Assert.Matches("MINIO_KMS_KES_ENDPOINT has no effect.*s3d admin migrate", await FailedStartAsync(Volume));
         Server.Variables.Remove("MINIO_KMS_KES_ENDPOINT");
         Assert.False(Path.Exists(Path.Join(Volume, Store)));
 

@@ -95,6 +95,27 @@ public sealed class SessionEndSpecs(IamDoor door) : IClassFixture<IamDoor>
         Assert.Equal([true, false, false], found);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Root_access_should_cover_the_sessions_and_other_keys_of_the_root_and_no_user(bool allowsRoot)
+    {
+        IamReply session = await door.DoneAsync("GetSessionToken");
+        string second = (string)(await door.AdminAsync("AddKey"))["AccessKeyId"]!;
+        AccessKey user = await door.UserAsync($"stays-{allowsRoot}");
+        Gate now = door.Door.Gate;
+
+        var restarted = new Identities(
+            new FixedAccounts([WireDoor.Main, WireDoor.Other], allowsRoot: allowsRoot), now.Store, now.Masters, now.Time);
+
+        Assert.Equal(allowsRoot, restarted.File.FindKey(WireDoor.Main.Id) is not null);
+        Assert.Equal(allowsRoot, await restarted.FindCallerAsync(second, null, default) is not null);
+        Assert.Equal(
+            allowsRoot, await restarted.FindCallerAsync(session["AccessKeyId"], session["SessionToken"], default) is not null);
+        Assert.NotNull(await restarted.FindCallerAsync(user.Id, null, default));
+        Assert.NotNull(restarted.File.FindKey(WireDoor.Other.Id));
+    }
+
     [Fact]
     public async Task Session_should_not_outlast_the_session_or_key_that_asks_for_it()
     {

@@ -1,3 +1,4 @@
+using Predastore.Actors.Events;
 using Predastore.Actors.Hosting;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Admin;
@@ -62,6 +63,19 @@ public sealed class NotifyVariableSpecs : EventDoor
         await SetAsync(Hook);
         Assert.Contains("differs from the variables", await FaultOfAsync(job), StringComparison.Ordinal);
         Assert.Equal(Hook.Address, (await HookAsync()).Target.Address);
+    }
+
+    [Theory]
+    [InlineData("WEBHOOK_ENABLE_hook", "off", "MINIO_NOTIFY_WEBHOOK_ENABLE_hook is off")]
+    [InlineData("WEBHOOK_ENABLE_other", "off", "connected")]
+    [InlineData("KAFKA_ENABLE_hook", "off", "connected")]
+    public async Task Target_that_is_switched_off_should_get_no_connection(string name, string value, string outcome)
+    {
+        List<TargetVariables> variables = NotifyVariables.Read([NotifyVariables.Prefix + name], _ => value);
+        await using var link = new TargetLink(
+            NotifyVariables.WithoutSwitchedOff((_, _) => throw new IOException("connected"), variables), TimeProvider.System);
+
+        Assert.Equal(outcome, await link.CheckAsync(new TargetRow { Name = "hook", Kind = TargetKind.Webhook }, default));
     }
 
     private static async Task<string?> FaultOfAsync(Job job)

@@ -1,3 +1,4 @@
+using Predastore.Host.Config;
 using Predastore.Host.Deployment.Server;
 using Predastore.Http.Admin.Ldap;
 
@@ -21,15 +22,19 @@ public sealed class LdapVariableSpecs
     }
 
     [Theory]
-    [InlineData("SRV_RECORD_NAME=ldap", "SRV records are not supported", false)]
-    [InlineData("SERVER_STARTTLS=maybe", "write on or off", false)]
-    [InlineData("USER_DN_SEARCH_FILTER=(uid=*)", "with %s", false)]
-    [InlineData("GROUP_SEARCH_BASE_DN=dc=a", "group filter", false)]
-    [InlineData("USER_DN_ATTRIBUTES=mail", "USER_DN_ATTRIBUTES has no effect", true)]
-    public void Unusable_variable_should_give_a_warning(string given, string warning, bool isConfigured)
+    [InlineData("SRV_RECORD_NAME=ldap", "SRV records are not supported")]
+    [InlineData("SERVER_STARTTLS=maybe", "write on or off")]
+    [InlineData("USER_DN_SEARCH_FILTER=(uid=*)", "with %s")]
+    [InlineData("GROUP_SEARCH_BASE_DN=dc=a", "group filter")]
+    [InlineData("SERVER_ADDR=", "no effect without MINIO_IDENTITY_LDAP_SERVER_ADDR")]
+    public void Unusable_variable_should_stop_the_start(string given, string error)
+        => Assert.Contains(error, Assert.Throws<StartupException>(() => Read(given)).Message);
+
+    [Fact]
+    public void Variable_that_restricts_nothing_should_give_a_warning()
     {
-        Assert.Equal(isConfigured, Read(given) is not null);
-        Assert.Contains(warning, _warnings[0]);
+        Assert.NotNull(Read("USER_DN_ATTRIBUTES=mail"));
+        Assert.Contains("USER_DN_ATTRIBUTES has no effect", Assert.Single(_warnings));
     }
 
     [Fact]
@@ -41,7 +46,7 @@ public sealed class LdapVariableSpecs
             .Split(' ').Select(word => word.Split('=', 2)).DistinctBy(pair => pair[0])
             .ToDictionary(pair => LdapVariables.Prefix + pair[0], pair => pair[1]);
         var variables = new ServerVariables(environment.GetValueOrDefault, environment.Keys);
-        LdapEnvironment? read = new LdapVariables(variables).Read(_warnings);
+        LdapEnvironment? read = new LdapVariables(variables).Read();
         _warnings.AddRange(variables.Unused());
         return read;
     }

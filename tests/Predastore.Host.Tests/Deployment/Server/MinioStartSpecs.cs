@@ -16,7 +16,7 @@ public sealed class MinioStartSpecs : IDisposable
     [InlineData("server @/d", "API: http://127.")]
     [InlineData("--json server @/d", "--json has no effect")]
     [InlineData("server --ftp=address=:21 --ftp a=b @/d", "FTP and SFTP are not supported")]
-    [InlineData("-S @/none --anonymous server @/d", "so the server uses plain HTTP")]
+    [InlineData("-C @/none --anonymous server @/d", "so the server uses plain HTTP")]
     [InlineData("--config-dir=@ server --json @/d", "so the server uses plain HTTP")]
     public async Task Flags_should_work_before_and_after_the_command(string words, string message)
     {
@@ -45,7 +45,7 @@ public sealed class MinioStartSpecs : IDisposable
             export MINIO_ROOT_USER=admin
             MINIO_ROOT_PASSWORD='a #long$secret'
             MINIO_VOLUMES="{_server.Temp["d{1...2}"]}"
-            MINIO_IDENTITY_LDAP_SERVER_ADDR=ldap
+            MINIO_COLOUR=red
             HTTPS_PROXY=proxy
             """.ReplaceLineEndings("\r\n"));
 
@@ -54,7 +54,7 @@ public sealed class MinioStartSpecs : IDisposable
         AuthEntry root = node.Self.Accounts[0];
         Assert.Equal(("admin", "a #long$secret", 2), (root.AccessKeyId, root.SecretAccessKey, node.Disks.Count));
         Assert.Equal("admin", RootKey.Find(_server.Variables.GetValueOrDefault)!.Id);
-        Assert.Contains("MINIO_IDENTITY_LDAP_* have no effect: Specify 1 to 20 base DNs", _server.Error);
+        Assert.Contains("MINIO_COLOUR has no effect", _server.Error);
         Assert.Contains("cannot set HTTPS_PROXY", _server.Error);
 
         _server.Temp.Write("env", "\nMINIO_ROOT_PASSWORD=\"unclosed");
@@ -124,7 +124,9 @@ public sealed class MinioStartSpecs : IDisposable
         Assert.NotNull((await _server.StartAsync("server --anonymous @/d")).Self.Ports.Certificate);
         Assert.Contains("'--quiet' has no effect in MINIO_OPTS", _server.Error);
 
-        Directory.Delete(_server.Temp[".minio"], recursive: true);
+        Directory.CreateDirectory(_server.Temp[".minio/certs/CAs"]);
+        File.Move(_server.Temp[".minio/certs/public.crt"], _server.Temp[".minio/certs/CAs/other.crt"]);
+        File.Delete(_server.Temp[".minio/certs/private.key"]);
         Assert.Null(await _server.RunAsync("server @/d"));
         Assert.Contains("last used HTTPS", _server.Error);
     }
