@@ -2,6 +2,7 @@ using Predastore.Host.Commands;
 using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Terminal;
+using Predastore.Http.Outbound;
 
 namespace Predastore.Host;
 
@@ -9,6 +10,8 @@ internal static class Program
 {
     private static Task<int> Main(string[] args)
     {
+        // Libraries such as the OpenTelemetry exporter create their own clients.
+        HttpClient.DefaultProxy = EnvironmentProxy.OfProcess;
         OpenFilesLimit.Raise();
         RuntimeTuning.FitYoungGeneration(args);
         RuntimeTuning.FitThreads(disks: 0);

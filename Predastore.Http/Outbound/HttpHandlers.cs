@@ -19,6 +19,7 @@ public static class HttpHandlers
         {
             AllowAutoRedirect = false,
             UseProxy = options.Proxy == ProxyUse.Environment,
+            Proxy = options.Proxy == ProxyUse.Environment ? EnvironmentProxy.OfProcess : null,
             UseCookies = options.UsesCookies,
             ConnectTimeout = options.ConnectTimeout,
             PooledConnectionLifetime = options.ConnectionLifetime,

@@ -49,7 +49,8 @@ internal sealed class WebhookSink : IEventSink
             using HttpResponseMessage answer = await PostAsync(address, message, cancel);
             if (answer.IsSuccessStatusCode)
                 return;
-            string returned = $"the webhook returned {(int)answer.StatusCode} {answer.ReasonPhrase}";
+            string returned = $"the webhook returned {(int)answer.StatusCode} {answer.ReasonPhrase}"
+                + EnvironmentProxy.OfProcess.NoteFor(address);
             if (answer.StatusCode is not (HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect)
                 || answer.Headers.Location is not { } location || !Uri.TryCreate(address, location, out Uri? next))
                 throw new IOException(returned);

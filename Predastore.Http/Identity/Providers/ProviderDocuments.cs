@@ -63,7 +63,8 @@ internal static class ProviderDocuments
             using HttpResponseMessage answer = await http.GetAsync(address);
             return answer.IsSuccessStatusCode
                 ? read(await answer.Content.ReadAsStringAsync())
-                : throw new IOException($"{address} returned status {(int)answer.StatusCode}; it must be publicly accessible");
+                : throw new IOException($"{address} returned status {(int)answer.StatusCode}"
+                    + $"{EnvironmentProxy.OfProcess.NoteFor(address)}; it must be publicly accessible");
         }
         catch (HttpRequestException error)
         {
