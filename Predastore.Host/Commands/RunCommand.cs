@@ -57,7 +57,7 @@ internal static class RunCommand
             {
                 if (rewind.Length > 0)
                     output.WriteLine($"rewind: {rewind}");
-                local?.PrintGuide(output, running, nodes.Select(node => node.Run.Plan));
+                local?.PrintGuide(context, running, nodes.Select(node => node.Run.Plan));
             });
         }
     }

@@ -26,7 +26,8 @@ internal static class ServerCommand
             "--verbose", "With --check: print each setting with its value and its source. It also reads the shared settings "
                 + "from the data directories.");
         Option<bool> quiet = CommonOptions.Switch("--quiet", "Do not print addresses, credentials and hints at startup.");
-        Option<bool> anonymous = CommonOptions.Switch("--anonymous", "Do not print the generated root credentials.");
+        Option<bool> anonymous = CommonOptions.Switch(
+            "--anonymous", "Do not print the generated root credentials, even on a terminal.");
         var command = new Command("server", "Run a single server, or one host of a cluster. It uses plain HTTP by default, "
             + "and takes its root credentials from S3D_ROOT_USER and S3D_ROOT_PASSWORD. It keeps the master key with "
             + "the data, unless --encryption-key-file names a file, which a new store creates. It also reads MinIO's "
@@ -64,7 +65,7 @@ internal static class ServerCommand
                 if (result.GetValue(quiet))
                     return;
                 context.Error.WriteLine(guide.ApiLine());
-                guide.Write(output, result.GetValue(anonymous));
+                guide.Write(output, result.GetValue(anonymous), context.MayShowSecrets);
             }
         }));
         return command;

@@ -49,7 +49,7 @@ internal static class WaitCommand
 
             if (folder is not null)
             {
-                Guide.Write(context.Out, file!, Path.GetFullPath(path!), Find().CaFile ?? "", folder,
+                Guide.Write(context, file!, Path.GetFullPath(path!), Find().CaFile ?? "", folder,
                     Guide.MetricsPages(file!, context.Environment));
             }
 

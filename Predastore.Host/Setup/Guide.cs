@@ -1,6 +1,7 @@
 using Predastore.Host.Client;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
+using Predastore.Host.Terminal;
 using Predastore.Shards;
 
 namespace Predastore.Host.Setup;
@@ -18,19 +19,21 @@ internal static class Guide
                select MetricsAddress.PageOf(HostAddress.IsWildcard(address.Host) ? address with { Host = host } : address);
     }
 
-    public static void Write(TextWriter output, ClusterFile file, string configFile, string caFile, string dataFolder, IEnumerable<Uri> metrics)
+    public static void Write(
+        CommandContext context, ClusterFile file, string configFile, string caFile, string dataFolder, IEnumerable<Uri> metrics)
     {
         Uri[] endpoints = [.. file.Nodes.Select(node => StatusTarget.EndpointOf(file, node))];
         string first = endpoints[0].GetLeftPart(UriPartial.Authority);
         AuthEntry auth = file.Auths[0];
         string pages = string.Join(' ', metrics), ca = ShellText.Word(caFile);
-        output.WriteLine(
+        var secret = new RootKeyText(new(auth.AccessKeyId, auth.SecretAccessKey, configFile), context.MayShowSecrets);
+        context.Out.WriteLine(
             $"""
 
             Endpoint     {string.Join(' ', endpoints.Select(endpoint => endpoint.GetLeftPart(UriPartial.Authority)))}
             CA file      {caFile}
             Access key   {auth.AccessKeyId}
-            Secret key   {auth.SecretAccessKey}
+            Secret key   {secret.ForReader}
             Region       {file.Region}
             Data dir     {dataFolder}
             Console      {(file.Of(NodeSetting.ConsolePort) is int console ? $"https://{endpoints[0].Host}:{console}/ (sign in with the access key)" : "off")}
@@ -39,7 +42,7 @@ internal static class Guide
             To try it, in a shell:
 
               export AWS_ENDPOINT_URL={first} AWS_CA_BUNDLE={ca} AWS_DEFAULT_REGION={file.Region}
-              export AWS_ACCESS_KEY_ID={ShellText.Word(auth.AccessKeyId)} AWS_SECRET_ACCESS_KEY={ShellText.Word(auth.SecretAccessKey)}
+              export AWS_ACCESS_KEY_ID={ShellText.Word(auth.AccessKeyId)} AWS_SECRET_ACCESS_KEY={secret.ForShell}
 
             Go programs on the older AWS SDK stop with LoadCustomCABundleError where AWS_CA_BUNDLE is set.
             Run "unset AWS_CA_BUNDLE" for them and pass the CA with their own option, like: rclone --ca-cert {ca}

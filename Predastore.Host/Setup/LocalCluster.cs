@@ -2,6 +2,7 @@ using System.Text;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Plans;
+using Predastore.Host.Terminal;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Host.Setup;
@@ -75,12 +76,12 @@ internal sealed class LocalCluster
     }
 
     /// <summary>Says where the cluster is and what to type.</summary>
-    public void PrintGuide(TextWriter output, ClusterFile file, IEnumerable<NodePlan> nodes)
+    public void PrintGuide(CommandContext context, ClusterFile file, IEnumerable<NodePlan> nodes)
     {
         Guide.Write(
-            output, file, ConfigFile, _certificates.CaFile, _folder,
+            context, file, ConfigFile, _certificates.CaFile, _folder,
             nodes.Select(node => node.Self.Ports.Metrics?.Address).OfType<HostPort>().Select(MetricsAddress.PageOf));
-        output.WriteLine("Press Ctrl-C to stop the cluster. It keeps its data.");
+        context.Out.WriteLine("Press Ctrl-C to stop the cluster. It keeps its data.");
     }
 
     private static string FileText() => ClusterText.Of(

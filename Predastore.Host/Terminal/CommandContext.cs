@@ -10,6 +10,9 @@ internal sealed record CommandContext
 
     public required TextWriter Error { get; init; }
 
+    /// <summary>True if a person reads <see cref="Out"/>, and no log keeps it.</summary>
+    public bool MayShowSecrets { get; init; }
+
     /// <summary>Answers to questions.</summary>
     public TextReader In { get; init; } = TextReader.Null;
 
@@ -39,6 +42,9 @@ internal sealed record CommandContext
     {
         Out = Console.Out,
         Error = Console.Error,
+
+        // A container's log also records the terminal of its first process.
+        MayShowSecrets = !Console.IsOutputRedirected && System.Environment.ProcessId != 1,
         In = Console.In,
         Environment = System.Environment.GetEnvironmentVariable,
         Variables = () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),

@@ -14,11 +14,14 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
 {
     private const string PrivateCa = "\n  # If a private CA has issued the certificate: export AWS_CA_BUNDLE=CA_FILE";
 
-    public void Write(TextWriter output, bool hidesKey)
+    public void Write(TextWriter output, bool hidesKey, bool mayShowSecrets)
     {
         (string scheme, HostPort address) = node.Self.Ports.Main;
         bool showsKey = !isRootGiven && !hidesKey;
-        string key = showsKey ? $"{root.Id}, secret {root.Secret}, kept in {root.Source}"
+        var secret = new RootKeyText(root, mayShowSecrets);
+        string key = !node.Of(NodeSetting.RootAccess)
+            ? $"switched off by {node.Settings.SourceOf(NodeSetting.RootAccess)!.Source}"
+            : showsKey ? $"{root.Id}, secret {secret.ForReader}{(mayShowSecrets ? $", kept in {root.Source}" : "")}"
             : $"{(hidesKey ? "" : root.Id + ", ")}from {root.Source}";
         output.WriteLine(
             $"""
@@ -34,7 +37,7 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
             To try it, in a shell:
               export AWS_ENDPOINT_URL={Url(address)} AWS_DEFAULT_REGION={node.Cluster.Region}
               export AWS_ACCESS_KEY_ID={(showsKey ? root.Id : "ROOT_USER")}
-              export AWS_SECRET_ACCESS_KEY={(showsKey ? root.Secret : "ROOT_PASSWORD")}{(scheme == "https" ? PrivateCa : "")}
+              export AWS_SECRET_ACCESS_KEY={(showsKey ? secret.ForShell : "ROOT_PASSWORD")}{(scheme == "https" ? PrivateCa : "")}
               aws s3 mb s3://demo
               {ThisProgram.Name} status
             """);

@@ -23,7 +23,8 @@ public sealed class ServerSpecs(ITestOutputHelper output) : OneServerSpecs
         _server.Variables.Clear();
         _server.Variables["S3D_BUCKETS"] = "own,open:download";
         await _server.StartAsync(_server["old/d{1...3}"]);
-        Match key = Regex.Match(_server.Process.Tail, @"Root key +(\w{20}), secret (\w{40})");
+        string file = Regex.Match(_server.Process.Tail, @"Root key +\w{20}, secret in (\S+)").Groups[1].Value;
+        Match key = Regex.Match(await File.ReadAllTextAsync(file), @"=(\w{20})\n.*=(\w{40})");
         (string user, string password) = (key.Groups[1].Value, key.Groups[2].Value);
         using (AmazonS3Client s3 = _server.Client(user, password))
         {
@@ -38,7 +39,8 @@ public sealed class ServerSpecs(ITestOutputHelper output) : OneServerSpecs
         Directory.Move(_server["old"], _server["new"]);
 
         await _server.StartAsync(_server["new/d3"], _server["new/d1"], _server["new/d2"]);
-        Assert.Contains(password, _server.Process.Tail);
+        Assert.Contains(user, _server.Process.Tail);
+        Assert.DoesNotContain(password, _server.Process.Tail);
         Assert.Equal(HttpStatusCode.Forbidden, await _server.StatusOfAsync("/own/10"));
         await AllAreThereAsync();
 

@@ -212,7 +212,7 @@ public sealed class ThisHostSpecs : CommandSpecs
     [Fact]
     public async Task Server_should_be_found_from_the_moment_that_it_has_its_port()
     {
-        using var server = new ServerRunner { Variables = { ["HOME"] = _temp["home"] } };
+        using var server = new ServerRunner { IsTerminal = true, Variables = { ["HOME"] = _temp["home"] } };
         server.WriteCertificate("tls");
 
         // The fake node never opens its gateway.

@@ -31,6 +31,8 @@ internal sealed class CommandRunner : IDisposable
     /// <summary>Where the files of the package are; null if it is not installed.</summary>
     public string? SystemRoot { get; set; }
 
+    public bool IsTerminal { get; set; }
+
     public void Stop() => _stop.Cancel();
 
     /// <summary>Reads the output of a command that still writes. A synchronized writer locks itself.</summary>
@@ -44,6 +46,7 @@ internal sealed class CommandRunner : IDisposable
     {
         Out = _lockedOut,
         Error = Error,
+        MayShowSecrets = IsTerminal,
         In = new StringReader(Answers),
         ServiceManager = ServiceManager,
         Environment = Environment.GetValueOrDefault,

@@ -113,14 +113,14 @@ public sealed class ServerCommandSpecs : FolderSpecs
     {
         NodePlan first = await StartAsync("d{1...4}");
         byte[] master = File.ReadAllBytes(first.Self.MasterKeyFiles[0]);
-        Assert.Contains(first.Self.Accounts[0].SecretAccessKey, _said);
+        Assert.Contains(first.Self.Accounts[0].AccessKeyId, _said);
         Assert.Contains("a stolen disk can be decrypted", _said);
         NodePlan again = await StartAsync("d1 d2 d3 d4 --anonymous");
 
         Assert.Equal((2, 2, "us-east-1"), (again.Cluster.Rs.Data, again.Cluster.Rs.Parity, again.Cluster.Region));
         Assert.Equal(first.Self.Accounts, again.Self.Accounts);
         Assert.Equal(master, File.ReadAllBytes(again.Self.MasterKeyFiles[0]));
-        Assert.DoesNotContain(first.Self.Accounts[0].SecretAccessKey, _said);
+        Assert.DoesNotContain(first.Self.Accounts[0].AccessKeyId, _said);
         Assert.NotEqual(first.Self.Accounts, (await StartAsync("another")).Self.Accounts);
         Assert.Contains("was created on 4 directories", await RefusalAsync("d1 d2"));
         Assert.Contains("different stores", await RefusalAsync("d1 another"));

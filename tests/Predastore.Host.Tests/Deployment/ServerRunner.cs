@@ -19,6 +19,8 @@ internal sealed class ServerRunner : IDisposable
 
     public Dictionary<string, string> Variables { get; } = [];
 
+    public bool IsTerminal { get; set; }
+
     public string Out { get; private set; } = "";
 
     public string Error { get; private set; } = "";
@@ -29,7 +31,7 @@ internal sealed class ServerRunner : IDisposable
     /// <summary>Returns null if the command has started no node.</summary>
     public async Task<NodePlan?> RunAsync(string words)
     {
-        using var runner = new CommandRunner();
+        using var runner = new CommandRunner { IsTerminal = IsTerminal };
         foreach ((string name, string value) in Variables)
             runner.Environment[name] = Resolve(value);
         Task<int> running = runner.RunAsync([.. words.Split(' ').Select(Resolve)]);

@@ -1,6 +1,7 @@
 using Predastore.Host.Config;
 using Predastore.Host.Setup;
 using Predastore.Host.Tests.Commands;
+using Predastore.Host.Tests.Deployment.Server;
 using Predastore.Testing;
 using Predastore.Testing.Disk;
 using Xunit;
@@ -29,7 +30,8 @@ public sealed class LocalClusterSpecs : FolderSpecs
         string guide = runner.Out.ToString();
         Assert.Contains("https://127.11.11.1:8443", guide);
         Assert.Contains(Temp["predastore/certs/ca.pem"], guide);
-        Assert.Contains(file.Auths[0].SecretAccessKey, guide);
+        Assert.DoesNotContain(file.Auths[0].SecretAccessKey, guide);
+        Assert.Equal(file.Auths[0].SecretAccessKey, await RootSecretSpecs.ExportedSecretAsync(guide));
         Assert.Equal(4, guide.Split('\n').Count(line => line.StartsWith("  aws ", StringComparison.Ordinal) || line.Contains(" status --config ", StringComparison.Ordinal)));
         Assert.Null(ClusterFileRules.KnownCredentials(file.Auths));
     }
