@@ -18,6 +18,9 @@ internal sealed record LocalServer(Uri Endpoint)
     /// <summary>Reads its root key from the files of the host; null if they do not have it.</summary>
     public Func<RootKey?> FindRoot { get; init; } = () => null;
 
+    /// <summary>The error for a request with the host's root key, if another program may have the port; else null.</summary>
+    public string? Doubt { get; init; }
+
     /// <summary>The URL at which a host reaches one of its own listeners.</summary>
     public static Uri EndpointOf(string scheme, HostPort listener)
         => new($"{scheme}://{(HostAddress.IsWildcard(listener.Host) ? listener with { Host = "127.0.0.1" } : listener)}");

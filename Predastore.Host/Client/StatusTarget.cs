@@ -49,7 +49,7 @@ internal sealed record StatusTarget(IReadOnlyList<Uri> Endpoints, string? CaFile
 
         // Whoever names a key of their own must not act as root by accident.
         if (flags.Signs && local is not null && environment("AWS_ACCESS_KEY_ID") is not { Length: > 0 })
-            root ??= local.FindRoot();
+            root = local.Doubt is { } doubt ? throw new StartupException(doubt, ExitCode.Unreachable) : root ?? local.FindRoot();
         AuthEntry credentials = !flags.Signs ? Key("", "")
             : root is null ? CredentialsOf(file, environment)
             : Key(root.Id, root.Secret);

@@ -21,6 +21,8 @@ internal sealed class ThisHost(Func<string, string?> environment, string? system
 
     private const string OtherStore = "name a store with --endpoint URL or --profile NAME";
 
+    private const string NotRunning = $"no server runs on this host; see 'systemctl status predastore-server', or {OtherStore}";
+
     private static readonly TimeSpan DiskTimeout = TimeSpan.FromSeconds(40);
 
     private static readonly string[] Selectors =
@@ -87,14 +89,22 @@ internal sealed class ThisHost(Func<string, string?> environment, string? system
         FindRoot = () => (path == UnitRecord && !IsUnitDenied() ? RootKey.Find(UnitEnvironment) : null) ?? StoredRoot(record),
     };
 
-    private LocalServer OfUnit(Func<string, string?> variables) => IsUnitDenied()
-        ? throw new StartupException($"user {Environment.UserName} may not read {Installed(UnitVariables)}, which describes the "
-            + $"server of this host; run the command as root, or {OtherStore}", ExitCode.Usage)
-        : new ConfiguredServer(EnvironmentFile.Load(variables).Find, Installed(UnitDirectory)).Find() with
+    // Without a record, any user may have the port, and replay a signed request later. Only a certificate rules that out.
+    private LocalServer OfUnit(Func<string, string?> variables)
+    {
+        if (IsUnitDenied())
         {
-            FindRoot = () => RootKey.Find(UnitEnvironment) ?? throw new StartupException(
-                $"no server runs on this host; see 'systemctl status predastore-server', or {OtherStore}", ExitCode.Unreachable),
+            throw new StartupException($"user {Environment.UserName} may not read {Installed(UnitVariables)}, which describes "
+                + $"the server of this host; run the command as root, or {OtherStore}", ExitCode.Usage);
+        }
+
+        LocalServer server = new ConfiguredServer(EnvironmentFile.Load(variables).Find, Installed(UnitDirectory)).Find();
+        return server with
+        {
+            Doubt = server.Endpoint.Scheme == "https" ? null : NotRunning,
+            FindRoot = () => RootKey.Find(UnitEnvironment) ?? throw new StartupException(NotRunning, ExitCode.Unreachable),
         };
+    }
 
     private bool IsUnitDenied()
     {

@@ -60,9 +60,9 @@ public sealed class ThisHostSpecs : CommandSpecs
         Write("settings.toml", $"[s3]\ncert = \"{Certificate}\"\nkey = \"certs/private.key\"");
         InstallUnit(lines);
 
-        StatusTarget target = Resolve("");
+        StatusTarget target = Resolve(Aws);
 
-        Assert.Equal($"unit {endpoint}", Describe(target));
+        Assert.Equal($"ann {endpoint}", Describe(target));
         Assert.Equal(pinned is null ? [] : [_temp[pinned]], target.PinnedFiles);
     }
 
@@ -128,7 +128,7 @@ public sealed class ThisHostSpecs : CommandSpecs
         Assert.Equal([new Uri("https://a.test:8443")], Resolve("").Endpoints);
 
         Write("etc/systemd/system/multi-user.target.wants/predastore-server.service", "");
-        Assert.Equal("unit http://127.0.0.1:9000/", Describe(Resolve("")));
+        Assert.Contains("systemctl status predastore-server", Refusal(""));
     }
 
     [Theory]
@@ -172,14 +172,33 @@ public sealed class ThisHostSpecs : CommandSpecs
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Listener_on_the_port_of_a_stopped_unit_should_get_no_request(bool namesFile)
+    {
+        int requests = 0;
+        await using SmallServer other = await SmallServer.StartAsync((_, _) => Task.FromResult(++requests));
+        InstallUnit($"MINIO_OPTS='--address {new Uri(other.Url).Authority}'");
+        if (namesFile)
+            _runner.Environment["MINIO_CONFIG_ENV_FILE"] = _temp[Unit];
+
+        string error = await _runner.FailAsync(ExitCode.Unreachable, "admin", "user", "add", "--name", "ann");
+
+        Assert.Contains("no server runs on this host", error);
+        Assert.Equal(0, requests);
+    }
+
     [Fact]
     public async Task Wrong_scheme_should_be_explained_and_not_be_changed()
     {
         await using FakeDoor https = await FakeDoor.StartAsync(_ => Task.CompletedTask);
         await using SmallServer http = await SmallServer.StartAsync((_, _) => Task.CompletedTask);
 
-        InstallUnit($"MINIO_OPTS='--address {https.Address.Authority}'");
+        InstallUnit("");
+        Record($"http://{https.Address.Authority}", ofUnit: true);
         Assert.Contains("if the node uses TLS", await _runner.FailAsync(ExitCode.Unreachable, "status"));
+        File.Delete(_temp["run/predastore/endpoint.server"]);
         InstallUnit($"MINIO_OPTS='--address {new Uri(http.Url).Authority} --certs-dir @/certs'");
         Write(Certificate, https.CertificatePem);
         Assert.Contains("may use plain HTTP", await _runner.FailAsync(ExitCode.Unreachable, "status"));
