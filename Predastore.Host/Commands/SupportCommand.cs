@@ -73,13 +73,14 @@ internal static class SupportCommand
         }
 
         archive.Add("cluster", cluster);
+        bool lacksNode = false;
         foreach (uint[] nodes in cluster.Nodes.Chunk(NodesAtOnce))
         {
             foreach ((uint node, SupportPart part) in nodes.Zip(await Task.WhenAll(nodes.Select(PartOfAsync))))
                 archive.Add($"node-{node}", part);
         }
 
-        return ExitCode.Ok;
+        return lacksNode ? ExitCode.Failed : ExitCode.Ok;
 
         async Task<SupportPart> PartOfAsync(uint node)
         {
@@ -89,6 +90,7 @@ internal static class SupportCommand
             }
             catch (StartupException)
             {
+                lacksNode = true;
                 return new([], ["all files: the node does not respond"], []);
             }
         }

@@ -69,7 +69,7 @@ public sealed partial class SupportSpecs(ITestOutputHelper output)
 
             await cluster.KillAsync(2, 3);
             await Assert.ThrowsAnyAsync<AmazonS3Exception>(() => cluster.OnceClient().GetObjectAsync(Bucket, Key));
-            files = await CollectAsync(cluster, "alone.zip", secrets);
+            files = await CollectAsync(cluster, "alone.zip", secrets, exit: 1);
             Assert.Contains("node-2: all files: the node does not respond", files["README.txt"]);
             Assert.Contains("\"code\": \"quorum-lost\"", files["cluster/status.json"]);
             Assert.Contains("Replica 1/", files["node-1/log.txt"]);

@@ -39,6 +39,9 @@ internal sealed class SettingsSetCommand
 
     private bool _isDryRun;
 
+    // The settings that the command was asked to set, and their tables.
+    private string[] _asked = [];
+
     public Command Create(CommandContext context)
     {
         Command command = new AdminVerb<SettingsChange, SettingsDocument>(SettingsActions.Set)
@@ -50,10 +53,9 @@ internal sealed class SettingsSetCommand
             Options = [_unset, _file, _dryRun, _yes, _empty, _stale, _proof.Directory, _proof.KeyFiles],
             Read = Read,
             Run = (calls, result, file) => SettingsEdit.RunAsync(
-                calls, result, _proof, _isDryRun = result.GetValue(_dryRun), stored => file.Path is null
-                    ? Task.FromResult(Assign(stored.Toml, AssignmentsOf(result)))
-                    : ReplaceAsync(calls, result, stored, file)),
+                calls, result, _proof, _isDryRun = result.GetValue(_dryRun), stored => EditAsync(calls, result, stored, file)),
             Show = Show,
+            Exit = settings => OverridesIn(settings).Any(one => _asked.Contains(one.Setting)) ? ExitCode.Refused : ExitCode.Ok,
         }.Create(context);
         command.Arguments.Add(_assignments);
         return command;
@@ -82,6 +84,25 @@ internal sealed class SettingsSetCommand
         {
             throw Usage($"the settings would be invalid, so nothing was changed: {wrong.Reason}");
         }
+    }
+
+    private static IEnumerable<(uint Node, string Setting, string? Source)> OverridesIn(SettingsDocument settings) =>
+        from node in settings.Nodes ?? []
+        from one in node.Overridden.Select(name => (Setting: name, Source: node.File))
+            .Concat(node.OverriddenBy?.Select(pair => (Setting: pair.Key, Source: (string?)pair.Value)) ?? [])
+        select (node.Node, one.Setting, one.Source);
+
+    private async Task<SettingsChange> EditAsync(
+        AdminCalls calls, ParseResult result, SettingsDocument stored, SettingsChange file)
+    {
+        SettingAssignment[] assignments = AssignmentsOf(result);
+        SettingsChange change =
+            file.Path is null ? Assign(stored.Toml, assignments) : await ReplaceAsync(calls, result, stored, file);
+        IEnumerable<SettingEntry> asked = SettingTables.Parse(change.Toml, SettingsEdit.Source).Entries
+            .Except(SettingTables.Parse(stored.Toml, SettingsEdit.Source).Entries)
+            .Concat(assignments.Select(one => new SettingEntry(one.Table, one.Key ?? "", "")));
+        _asked = [.. asked.SelectMany(entry => new[] { entry.Name, $"[{entry.Table}]" })];
+        return change;
     }
 
     // Without a file, the text is known only once the stored settings are.
@@ -157,7 +178,10 @@ internal sealed class SettingsSetCommand
                 => "The settings are stored, and no node needs a restart.",
             _ => "The settings are stored. The nodes restart one at a time, and 's3d status' warns until all have applied them.",
         });
-        foreach (NodeSettingsState node in settings.Nodes?.Where(node => node.Overridden.Count > 0) ?? [])
-            console.WriteLine($"On node {node.Node}, {node.File} overrides {string.Join(", ", node.Overridden)}.");
+        foreach ((uint node, string setting, string? source) in OverridesIn(settings))
+        {
+            console.WriteLine($"On node {node}, {source} overrides {setting}"
+                + (_asked.Contains(setting) ? ", so the change has no effect there. Remove that, and restart the host." : "."));
+        }
     }
 }

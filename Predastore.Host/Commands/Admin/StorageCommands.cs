@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Client;
+using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Storages;
 using Predastore.Http.Protocol;
@@ -26,7 +27,10 @@ internal static class StorageCommands
         }),
         context.Verb(StorageActions.Replace, ShowList),
         context.Verb(StorageActions.Renew, ShowList),
-        context.Verb(StorageActions.Scrub, ShowScrub),
+        context.Verb(StorageActions.Scrub, ShowScrub, verb => verb with
+        {
+            Exit = scrub => scrub.NotStarted is [_, ..] ? ExitCode.Refused : ExitCode.Ok,
+        }),
     };
 
     private static void ShowScrub(IAnsiConsole console, ScrubStart scrub)

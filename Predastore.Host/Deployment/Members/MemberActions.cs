@@ -40,7 +40,7 @@ internal sealed class MemberActions(LocalMember member, MemberRun run, ClusterNo
         {
             Settings = new NodeSettingsState(
                 member.Node, definition.Settings.Revision, [.. run.Own?.Overridden(definition.Settings) ?? []], run.Own?.File,
-                run.Applied(definition).NeedsRestart),
+                run.Applied(definition).NeedsRestart, run.Overrides(definition.Settings)),
             Transport = node.Transports.Any(to => to.Kind == TransportKind.Tls && member.View.Find(to.Peer.Node) is not null)
                 ? TransportChoice.Tls
                 : run.Plan.Transport,

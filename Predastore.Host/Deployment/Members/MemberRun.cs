@@ -36,6 +36,20 @@ internal sealed record MemberRun(
             ? known
             : _applied = AppliedSettings.Of(this, definition);
 
+    /// <summary>The flags and variables that override some shared settings, by the names of those.</summary>
+    public Dictionary<string, string> Overrides(SharedSettings shared)
+    {
+        try
+        {
+            return SettingOverrides.Of(Plan.Settings, shared.Values().ForNode(Plan.Node, Plan.Self.Folder));
+        }
+        catch (ClusterFileException)
+        {
+            // The start reports why they do not work on this host.
+            return [];
+        }
+    }
+
     /// <summary>What a restart would apply; null for nothing.</summary>
     public string? RestartReason(LocalMember member, RaftStatus? replica) => member.Definition switch
     {

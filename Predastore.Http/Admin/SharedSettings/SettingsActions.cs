@@ -58,8 +58,10 @@ public sealed record SettingsDocument(
 /// <param name="Overridden">The settings for which its own file has another value, like <c>[s3] domains</c>.</param>
 /// <param name="File">That file.</param>
 /// <param name="NeedsRestart">True until it has restarted with that revision, if it has to.</param>
+/// <param name="OverriddenBy">The settings to which a flag or a variable gives another value, each with that source.</param>
 public sealed record NodeSettingsState(
-    uint Node, string? Revision, IReadOnlyList<string> Overridden, string? File = null, bool NeedsRestart = false);
+    uint Node, string? Revision, IReadOnlyList<string> Overridden, string? File = null, bool NeedsRestart = false,
+    IReadOnlyDictionary<string, string>? OverriddenBy = null);
 
 /// <summary>The request of <c>settings/set</c> and <c>settings/check</c>.</summary>
 /// <param name="Toml">All settings, at most 16 KiB.</param>

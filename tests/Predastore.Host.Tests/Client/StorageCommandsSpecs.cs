@@ -21,7 +21,7 @@ public sealed class StorageCommandsSpecs : IDisposable
         Assert.Equal(0, await RunAsync(door, "drain", "--id", "5"));
         Assert.Equal(0, await RunAsync(door, "remove", "--id", "5"));
         Assert.Equal(0, await RunAsync(door, "replace", "--id", "4", "--by", "8"));
-        Assert.Equal(0, await RunAsync(door, "scrub"));
+        Assert.Equal(6, await RunAsync(door, "scrub"));
         Assert.Equal(["list", "add 6,7", "drain 5", "remove 5", "replace 4 by 8", "scrub "], _storages.Calls);
         foreach (string expected in new[] { "ring epoch 3, 1 disk, 5 shards per object", "draining", "1,234", "zone [a]", "Scrub started on disks 1, 2" })
             Assert.Contains(expected, _runner.Out.ToString());
