@@ -1,5 +1,7 @@
+using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Predastore.Actors.Lifecycle;
 using Predastore.Actors.Maintenance;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Tests.Hosting;
@@ -21,6 +23,35 @@ public sealed class UploadReaperSpecs : ThreeDiskSpecs
         Fixture.Time.Advance(TimeSpan.FromHours(2));
         await UploadReaper.ReapAsync(Fixture.Parts, clock, NullLogger.Instance);
         Assert.Equal(1u, Open(Fixture));
+    }
+
+    [Fact]
+    public async Task Upload_should_stay_while_it_gets_parts_or_its_rule_allows_it()
+    {
+        var rules = new LifecycleRules { Rules = { new LifecycleRule { Enabled = true, Prefix = "slow/", AbortDays = 30 } } };
+        var update = new UpdateBucket { Name = "bucket", PutDocuments = { [LifecycleOf.RulesDocument] = rules.ToByteString() } };
+        Fixture.Metadata.Apply(new Command { RaiseLevel = new RaiseLevel { Level = 2 } });
+        Assert.Equal(ResultCode.ResultOk, Fixture.Metadata.Apply(new Command { UpdateBucket = update }).Code);
+        await CreateAsync(Fixture, "slow/tape");
+        await CreateAsync(Fixture, "idle");
+        var put = new PutPart
+        {
+            Bucket = "bucket", Key = "busy", UploadId = (await CreateAsync(Fixture, "busy")).UploadId,
+            Part = new PartRow { Number = 1, Etag = "e" },
+        };
+        Fixture.Time.Advance(TimeSpan.FromDays(6));
+        Assert.Equal(
+            ResultCode.ResultOk, (await Fixture.Store.ExecuteAsync(new Command { PutPart = put }, CancellationToken.None)).Code);
+
+        List<ulong> open = [];
+        foreach (int days in (int[])[2, 6, 15, 3])
+        {
+            Fixture.Time.Advance(TimeSpan.FromDays(days));
+            await UploadReaper.ReapAsync(Fixture.Parts, Guard(Fixture, () => []), NullLogger.Instance);
+            open.Add(Open(Fixture));
+        }
+
+        Assert.Equal([2ul, 1ul, 1ul, 0ul], open);
     }
 
     [Fact]
