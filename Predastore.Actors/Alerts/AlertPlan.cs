@@ -1,5 +1,6 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Problems;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Alerts;
 
@@ -22,6 +23,8 @@ public sealed record AlertItem(AlertReason Reason, Episode Episode, Problem Prob
 public static class AlertPlan
 {
     private const long DayMs = TimeSpan.MillisecondsPerDay;
+
+    private static readonly TimeSpan GrowthPause = TimeSpan.FromMinutes(1), GrowthPauseMax = TimeSpan.FromHours(1);
 
     /// <summary>The items of the next message, the worst first; empty if none is due.</summary>
     public static IReadOnlyList<AlertItem> For(AlertTargetRow target, ProblemLog log, Observation seen, long nowMs)
@@ -46,12 +49,17 @@ public static class AlertPlan
 
         bool Wants(string severity) => Severity.Rank(severity) >= Severity.Rank(target.Severity);
 
+        // A scrub finds losses one after another, so each message about them waits longer.
+        bool HasGrown(Episode episode, SentAlert sent) => episode.Text.Rises > sent.Rises && (sent.Count < 2
+            || Math.Abs(nowMs - sent.AtMs)
+                >= ExponentialBackoff.Delay(sent.Count - 2, GrowthPause, GrowthPauseMax).TotalMilliseconds);
+
         AlertItem? OfOpen(Episode episode)
         {
             if (seen.Find(episode) is not { } problem || !IsAlerting(episode, problem, nowMs) || !Wants(problem.Severity))
                 return null;
             AlertReason reason = Known(episode) is not { } sent ? AlertReason.Started
-                : Severity.Rank(problem.Severity) > Severity.Rank(sent.Severity) ? AlertReason.Worsened
+                : Severity.Rank(problem.Severity) > Severity.Rank(sent.Severity) || HasGrown(episode, sent) ? AlertReason.Worsened
                 : AlertReason.Reminder;
             return new AlertItem(reason, episode, problem with { Since = episode.ToProblem().Since });
         }
@@ -86,6 +94,7 @@ public static class AlertPlan
                 Count = (before?.Count ?? 0) + 1,
                 AtMs = Math.Max(nowMs, target.CreatedMs),
                 Severity = Severity.Worst([item.Problem.Severity, before?.Severity ?? Severity.Notice]),
+                Rises = item.Episode.Text.Rises,
                 ToldEnd = item.Reason == AlertReason.Ended,
             };
             SentAlert[] all = [.. episode.Sent.Where(one => one.Target != name).Append(sent)];

@@ -16,7 +16,7 @@ public sealed partial class Episode
         Code = problem.Code,
         Subject = problem.Subject,
         SinceMs = problem.Since?.ToUnixTimeMilliseconds() ?? nowMs,
-        Text = TextOf(problem, revision: 0),
+        Text = TextOf(problem, before: null),
     };
 
     /// <summary>Null unless an acknowledgement covers this severity now.</summary>
@@ -35,9 +35,11 @@ public sealed partial class Episode
     /// <summary>Null if the target has got no message about it.</summary>
     public SentAlert? SentTo(string target) => Sent.FirstOrDefault(one => one.Target == target);
 
-    internal static EpisodeText TextOf(Problem problem, uint revision) => new()
+    internal static EpisodeText TextOf(Problem problem, EpisodeText? before) => new()
     {
-        Revision = revision,
+        Revision = before is null ? 0 : before.Revision + 1,
+        Extent = problem.Extent,
+        Rises = (before?.Rises ?? 0) + (before is { Extent: > 0 } && problem.Extent > before.Extent ? 1u : 0u),
         Severity = problem.Severity,
         Message = ShortText.Cut(problem.Message, MessageCharsMax),
         Command = problem.Command,

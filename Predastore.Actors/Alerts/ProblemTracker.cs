@@ -138,9 +138,10 @@ public sealed class ProblemTracker(TimeSpan delay, Func<ulong> newId)
 
         // Counts in a message change all the time, and each change of the log is a write on every node.
         bool becomesDue = Left(episode, seen) <= early;
-        if (!becomesDue && Severity.Rank(problem.Severity) <= Severity.Rank(episode.Text.Severity))
+        if (!becomesDue && Severity.Rank(problem.Severity) <= Severity.Rank(episode.Text.Severity)
+            && problem.Extent == episode.Text.Extent)
             return episode;
-        EpisodeText text = Episode.TextOf(problem, episode.Text.Revision + 1);
+        EpisodeText text = Episode.TextOf(problem, episode.Text);
         return new Episode(episode) { IsDue = episode.IsDue || becomesDue, Text = text };
     }
 

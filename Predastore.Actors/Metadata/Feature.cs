@@ -426,4 +426,6 @@ public static class Feature
 
     /// <summary>All nodes know the problem of a backup repository that would be lost together with the store.</summary>
     public const uint BackupExposure = 7;
+    /// <summary>The problem log records that a problem has grown, and which alert targets know it.</summary>
+    public const uint ProblemGrowth = 7;
 }

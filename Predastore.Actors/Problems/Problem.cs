@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Predastore.Actors.Problems;
 
 /// <summary>Something that is wrong. Its code and its subject identify it for as long as it lasts.</summary>
@@ -16,6 +18,10 @@ public sealed record Problem(string Code, string Severity, string Subject, strin
 
     /// <summary>The code of the problem that explains this one; null if none does. Only the cause sends an alert.</summary>
     public string? Cause { get; init; }
+
+    /// <summary>How many things it affects, if each further one deserves an alert; else 0.</summary>
+    [JsonIgnore]
+    public ulong Extent { get; init; }
 
     /// <summary>When it was first seen; null from older versions.</summary>
     public DateTimeOffset? Since { get; init; }

@@ -37,7 +37,8 @@ public static class ProblemKinds
 
     public static readonly ProblemKind HostOffline = Add(new(
         "host-offline", Degraded, "A host does not respond",
-        "Start s3d on that host, for example with 'systemctl start predastore'. If the host is lost, replace it.",
+        "Start s3d on that host, for example with 'systemctl start predastore-server'. With a cluster file, the unit is "
+            + "'predastore'. If the host is lost, replace it.",
         Status, "hosts.md#replace-a-host")
     { Causes = [QuorumLost] });
 
@@ -149,8 +150,9 @@ public static class ProblemKinds
     { Delay = Minutes, Causes = [QuorumLost, HostOffline, LinkBroken, DiskFailed] });
 
     public static readonly ProblemKind UploadsFail = Add(new(
-        "uploads-fail", Down, "Too few disks work for uploads",
-        "Bring a disk or a host back, or replace one.", "s3d admin disk list", "disks.md#replace-a-failed-disk")
+        "uploads-fail", Down, "Too few disks can take uploads",
+        "Bring a disk or a host back, or replace one. If disks are full, delete objects or add a disk.",
+        "s3d admin disk list", "disks.md#replace-a-failed-disk")
     { Causes = [QuorumLost, HostOffline, LinkBroken, DiskFailed] });
 
     public static readonly ProblemKind DisksHealing = Add(new(

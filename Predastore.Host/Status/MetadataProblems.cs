@@ -41,7 +41,7 @@ internal static class MetadataProblems
     public static IEnumerable<Problem> Replicas(ClusterStatus status, ClusterMap map, StatusInputs inputs)
     {
         bool refusesUploads = inputs.Reports.Values.Any(report => report.Replica is { RefusesGrowth: true });
-        ProblemKind full = refusesUploads ? MetadataFull with { Severity = Severity.Degraded } : MetadataFull;
+        ProblemKind full = refusesUploads ? MetadataFull with { Severity = Severity.Down } : MetadataFull;
 
         // The leader hears of free space up to a second later than the status does.
         if (refusesUploads && !inputs.Reports.Values.Any(report => report.Replica is { Full: true }))

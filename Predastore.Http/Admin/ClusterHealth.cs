@@ -28,11 +28,11 @@ public static class ClusterHealth
         return Words[Severity.Rank(Severity.Worst(status.Warnings.Count > 0 ? severities.Append(Warning) : severities))];
     }
 
-    /// <summary>True if disks are away, and the others cannot take an upload.</summary>
+    /// <summary>True if disks are away or full, and the others cannot take an upload.</summary>
     public static bool LacksDisksForUploads(ClusterStatus status)
     {
-        StorageStatus[] disks = DisksInUse(status);
-        return disks.Any(IsAway) && !AllowUploads(disks.Where(disk => !IsAway(disk)), status.Ring);
+        ILookup<bool, StorageStatus> byUse = DisksInUse(status).ToLookup(disk => !IsAway(disk) && disk.State != DiskStates.Full);
+        return byUse.Contains(false) && !AllowUploads(byUse[true], status.Ring);
     }
 
     /// <summary>True if the cluster would go on serving every request without the node that gave this status.</summary>

@@ -1,3 +1,4 @@
+using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Actors.Problems;
 using Predastore.Shards;
@@ -44,11 +45,13 @@ public static class AvailabilityProblems
     {
         if (status.Raft.Leader is null || !ClusterHealth.LacksDisksForUploads(status))
             yield break;
+        string remedy = status.BrokenLinks is not null ? "repair the network."
+            : ClusterHealth.DisksInUse(status).Any(ClusterHealth.IsAway) ? "bring a disk back online, or replace one."
+            : "delete objects or add a disk, because too many are full.";
         yield return UploadsFail.Of(
             OfCluster,
-            $"Uploads of more than 4 KiB can fail, because they need {status.Ring.Parity + 1} working disks"
-            + (status.Ring.ShardsPerNode is null ? "" : ", on at least two nodes")
-            + (status.BrokenLinks is null ? ": bring a disk back online, or replace one." : ": repair the network."));
+            $"Uploads of more than 4 KiB can fail, because they need {Plural.Count(status.Ring.Parity + 1, "working disk")}"
+            + $"{(status.Ring.ShardsPerNode is null ? "" : ", on at least two nodes")}: {remedy}");
     }
 
     private static IEnumerable<Problem> Metadata(ClusterStatus status)
@@ -164,7 +167,10 @@ public static class AvailabilityProblems
             : $" Only the rewind history has {damage.LostInHistory} of them.";
         yield return ObjectsLost.Of(
             OfObjects,
-            $"{Plural.Count(count, "object is", "objects are")} lost, because too few shards are intact{which}.{history}");
+            $"{Plural.Count(count, "object is", "objects are")} lost, because too few shards are intact{which}.{history}") with
+        {
+            Extent = status.FeatureLevel >= Feature.ProblemGrowth ? (ulong)count : 0,
+        };
     }
 
     private static int ShardsOffline(ClusterStatus status)

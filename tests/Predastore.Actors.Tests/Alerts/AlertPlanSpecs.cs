@@ -26,6 +26,20 @@ public sealed class AlertPlanSpecs
     }
 
     [Fact]
+    public void Further_losses_should_be_sent_with_growing_pauses_also_after_a_repair()
+    {
+        Problem lost = ProblemKinds.ObjectsLost.Of("objects", "Some are lost.");
+        foreach ((int seconds, ulong count) in new[] { (100, 5ul), (10, 6ul), (10, 7ul), (580, 8ul), (100, 2ul), (100, 3ul) })
+        {
+            _bench.See(seconds, lost with { Extent = count });
+            _bench.Restart();
+        }
+
+        Assert.Equal(
+            ["70 Started objects", "110 Worsened objects", "170 Worsened objects", "810 Worsened objects"], _bench.Messages);
+    }
+
+    [Fact]
     public void Rolling_restart_should_send_nothing()
     {
         Problem voters = ProblemKinds.VotersMissing.Of("metadata", "One is missing.");

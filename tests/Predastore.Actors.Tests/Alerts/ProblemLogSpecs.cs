@@ -47,10 +47,27 @@ public sealed class ProblemLogSpecs
             bench.Log.Change(_ => true, one => one.Acknowledgement = new() { Revision = 1, UntilMs = 5, Severity = "warning" });
         bench.See(40);
 
+        AssertGolden(bench.Log, level: 6);
+    }
+
+    [Fact]
+    public void Log_of_level_7_should_keep_opening()
+    {
+        var bench = new WatchBench();
+        var lost = new Actors.Problems.Problem("objects-lost", "critical", "objects", "m", "c");
+        bench.See(70, lost with { Extent = 1 });
+        bench.See(10, lost with { Extent = 2 });
+
+        Assert.Equal(1u, bench.Log.Episodes[0].Sent[0].Rises);
+        AssertGolden(bench.Log, level: 7);
+    }
+
+    private static void AssertGolden(ProblemLog log, int level)
+    {
         if (Environment.GetEnvironmentVariable("GOLDEN_LOGS") is { } folder)
-            File.WriteAllBytes(Path.Combine(folder, "problems"), ProblemLogFormat.Write(bench.Log));
-        string golden = Path.Combine(Checkout.Root, "tests/Predastore.Actors.Tests/golden/level-6/problems");
-        Assert.Equal(bench.Log, ProblemLogFormat.Read(File.ReadAllBytes(golden)));
+            File.WriteAllBytes(Path.Combine(folder, "problems"), ProblemLogFormat.Write(log));
+        string golden = Path.Combine(Checkout.Root, $"tests/Predastore.Actors.Tests/golden/level-{level}/problems");
+        Assert.Equal(log, ProblemLogFormat.Read(File.ReadAllBytes(golden)));
     }
 
     [Fact]

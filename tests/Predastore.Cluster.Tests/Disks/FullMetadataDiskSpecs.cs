@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.Disks;
 public sealed class FullMetadataDiskSpecs
 {
     [SkippableFact]
-    public async Task Server_should_be_degraded_while_its_metadata_disk_refuses_uploads()
+    public async Task Server_should_be_down_while_its_metadata_disk_refuses_uploads()
     {
         DiskCluster.RequireMounts();
         using var server = new OneServer();
@@ -21,7 +21,7 @@ public sealed class FullMetadataDiskSpecs
         ssd.FillUp(leftBytes: 1 << 20);
         await server.WaitForAsync("status --json", "The metadata disk of node 1 is full");
 
-        Assert.Contains("health: degraded", await server.TypeAsync("status", exit: null));
+        Assert.Contains("health: down", await server.TypeAsync("status", exit: null));
         Assert.Equal(HttpStatusCode.InsufficientStorage, (await Assert.ThrowsAnyAsync<AmazonS3Exception>(PutAsync)).StatusCode);
         ssd.Free();
         await server.WaitForAsync("status", "health: ok");

@@ -38,11 +38,23 @@ public sealed class ClusterStatusOfSpecs : ThreeNodeStatus
             disk => Assert.StartsWith("Disk 3 of node 3 is slow", disk, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void Health_should_be_down_once_too_many_disks_are_full_for_an_upload()
+    {
+        Reports[1].Storages[0].Space = "full";
+        Assert.Equal(ClusterHealth.Degraded, Make().Health);
+
+        Reports[2].Storages[0].Space = "full";
+        Assert.Equal(ClusterHealth.Down, Make().Health);
+        Assert.Contains(
+            "too many are full", Make().Problems!.Single(one => one is { Code: "uploads-fail", Cause: null }).Message);
+    }
+
     [Theory]
     [InlineData(true, false, ClusterHealth.Warning, "The metadata disk of node 2 is full")]
-    [InlineData(true, true, ClusterHealth.Degraded, "The metadata disk of node 2 is full")]
-    [InlineData(false, true, ClusterHealth.Degraded, "Uploads fail until the leader has heard")]
-    public void Health_should_be_degraded_while_the_leader_refuses_uploads(bool isFull, bool refuses, string health, string text)
+    [InlineData(true, true, ClusterHealth.Down, "The metadata disk of node 2 is full")]
+    [InlineData(false, true, ClusterHealth.Down, "Uploads fail until the leader has heard")]
+    public void Health_should_be_down_while_the_leader_refuses_uploads(bool isFull, bool refuses, string health, string text)
     {
         (Reports[2].Replica.Full, Reports[1].Replica.RefusesGrowth) = (isFull, refuses);
 
