@@ -53,7 +53,7 @@ internal static class UploadReaper
                         },
                     },
                     cancel);
-                Log.Reaped(log, upload.Key, DateTimeOffset.FromUnixTimeMilliseconds(upload.CreatedMs));
+                Maintenance.Log.Reaped(log, upload.Key, DateTimeOffset.FromUnixTimeMilliseconds(upload.CreatedMs));
             }
         }
     }

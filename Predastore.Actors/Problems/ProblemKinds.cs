@@ -30,6 +30,11 @@ public static class ProblemKinds
         Status, "recovery.md#choose-the-procedure")
     { Causes = [CommandFails] });
 
+    public static readonly ProblemKind ServerStopped = Add(new(
+        "server-stopped", Down, "A single server cannot start, or has failed",
+        "Do what the message says, and start the server again. Its log has the same error.",
+        "journalctl --unit predastore-server", "recovery.md#choose-the-procedure"));
+
     public static readonly ProblemKind Maintenance = Add(new(
         "maintenance", Warning, "A host is in maintenance mode",
         "End the maintenance when the host is back.", Status, "upgrading.md#planned-maintenance")

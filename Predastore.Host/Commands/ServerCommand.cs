@@ -58,7 +58,8 @@ internal static class ServerCommand
             {
                 TryOther = (now, attempt) => BuiltInStart.TryPlan(now, peers, attempt, context),
             };
-            return await MemberLoop.RunAsync(context, start.PlanAsync, cancel);
+            return await new ServerFailure(settings, context).WatchAsync(
+                () => MemberLoop.RunAsync(context, start.PlanAsync, cancel));
 
             void Guide(TextWriter output, ServerGuide guide)
             {

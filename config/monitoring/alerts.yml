@@ -101,6 +101,14 @@ groups:
           summary: "The metadata has lost its quorum: {{ $labels.subject }}"
           description: "Start s3d on the hosts that are named, or repair the network to them. Recover only if their metadata is lost for good. Next: s3d status --verbose"
 
+      - alert: PredastoreServerStopped
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="server-stopped"}[2m])) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "A single server cannot start, or has failed: {{ $labels.subject }}"
+          description: "Do what the message says, and start the server again. Its log has the same error. Next: journalctl --unit predastore-server"
+
       - alert: PredastoreMaintenance
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="maintenance"}[2m])) == 1
         labels:
@@ -115,7 +123,7 @@ groups:
           severity: critical
         annotations:
           summary: "A host does not respond: {{ $labels.subject }}"
-          description: "Start s3d on that host, for example with 'systemctl start predastore'. If the host is lost, replace it. Next: s3d status --verbose"
+          description: "Start s3d on that host, for example with 'systemctl start predastore-server'. With a cluster file, the unit is 'predastore'. If the host is lost, replace it. Next: s3d status --verbose"
 
       - alert: PredastoreLinkBroken
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="link-broken"}[2m])) == 1
@@ -274,8 +282,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Too few disks work for uploads: {{ $labels.subject }}"
-          description: "Bring a disk or a host back, or replace one. Next: s3d admin disk list"
+          summary: "Too few disks can take uploads: {{ $labels.subject }}"
+          description: "Bring a disk or a host back, or replace one. If disks are full, delete objects or add a disk. Next: s3d admin disk list"
 
       - alert: PredastoreDisksHealing
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="disks-healing"}[2m])) == 1

@@ -39,7 +39,7 @@ internal sealed class SettingsSetCommand
 
     private bool _isDryRun;
 
-    // The settings that the command was asked to set, and their tables.
+    // The settings that the command was asked to set, and the tables of those that a host's file replaces as a whole.
     private string[] _asked = [];
 
     public Command Create(CommandContext context)
@@ -101,7 +101,8 @@ internal sealed class SettingsSetCommand
         IEnumerable<SettingEntry> asked = SettingTables.Parse(change.Toml, SettingsEdit.Source).Entries
             .Except(SettingTables.Parse(stored.Toml, SettingsEdit.Source).Entries)
             .Concat(assignments.Select(one => new SettingEntry(one.Table, one.Key ?? "", "")));
-        _asked = [.. asked.SelectMany(entry => new[] { entry.Name, $"[{entry.Table}]" })];
+        _asked =
+            [.. asked.SelectMany(entry => new[] { entry.Name, $"[{entry.Table}]" }).Except([$"[{NodeSetting.S3.Table}]"])];
         return change;
     }
 

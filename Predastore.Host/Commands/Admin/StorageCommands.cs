@@ -2,12 +2,12 @@ using System.CommandLine;
 using System.Globalization;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Client;
-using Predastore.Host.Config;
 using Predastore.Host.Terminal;
 using Predastore.Http.Admin.Storages;
 using Predastore.Http.Protocol;
 using Predastore.Shards;
 using Spectre.Console;
+using ExitCode = Predastore.Host.Config.ExitCode;
 
 namespace Predastore.Host.Commands.Admin;
 

@@ -30,20 +30,27 @@ internal sealed record AlertMessage(
     public string Text { get; init; } = "";
 
     public static AlertMessage Of(ClusterStatus status, string target, IReadOnlyList<AlertItem> items)
+        => Heading(status).With(target, items, status.Problems ?? []);
+
+    /// <summary>A message of the same sender about some items.</summary>
+    /// <param name="target">Gets it.</param>
+    /// <param name="items">What it is told.</param>
+    /// <param name="all">The problems among which their effects are.</param>
+    public AlertMessage With(string target, IReadOnlyList<AlertItem> items, IReadOnlyList<Problem> all)
     {
         IEnumerable<string> parts = items.Select(item => string.Create(
             CultureInfo.InvariantCulture, $"{item.Episode.Id} {item.Reason} {item.Episode.SentTo(target)?.Count}"));
         string id =
             Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{target} {string.Join(',', parts)}")))[..32];
-        AlertedProblem[] problems = [.. items.Select(item => AlertedProblem.Of(item, status))];
-        AlertMessage message = Make(status, id, AlertText.Title(problems), problems);
+        AlertedProblem[] problems = [.. items.Select(item => AlertedProblem.Of(item, all))];
+        AlertMessage message = this with { Id = id, Title = AlertText.Title(problems), Problems = problems };
         return message with { Text = AlertText.Body(message) };
     }
 
     /// <summary>A message that is about no problem.</summary>
     public static AlertMessage Notice(ClusterStatus status, string title, string text)
     {
-        AlertMessage message = Make(status, Guid.NewGuid().ToString("N"), title, []);
+        AlertMessage message = Heading(status) with { Id = Guid.NewGuid().ToString("N"), Title = title };
         return message with { Text = AlertText.Body(message, text) };
     }
 
@@ -52,8 +59,8 @@ internal sealed record AlertMessage(
     public byte[] ToChatJson()
         => JsonSerializer.SerializeToUtf8Bytes(new ChatMessage(AlertText.Chat(this)), AlertMessageJson.Default.ChatMessage);
 
-    private static AlertMessage Make(ClusterStatus status, string id, string title, AlertedProblem[] problems)
-        => new(id, status.Cluster, status.ClusterId, status.NameOfNode(status.AnsweredBy), status.Health, title, problems);
+    private static AlertMessage Heading(ClusterStatus status)
+        => new("", status.Cluster, status.ClusterId, status.NameOfNode(status.AnsweredBy), status.Health, "", []);
 }
 
 /// <summary>A problem in an alert.</summary>
@@ -63,14 +70,14 @@ internal sealed record AlertedProblem(
     string Event, string Code, string Severity, string Subject, string Message, string Advice, string Command,
     DateTimeOffset Since, DateTimeOffset? Ended, IReadOnlyList<string> Effects)
 {
-    public static AlertedProblem Of(AlertItem item, ClusterStatus status)
+    public static AlertedProblem Of(AlertItem item, IReadOnlyList<Problem> all)
     {
         (Problem problem, Episode episode) = (item.Problem, item.Episode);
         return new(
             item.Reason.ToString().ToLowerInvariant(), problem.Code, problem.Severity, problem.Subject, problem.Message,
             problem.Advice, problem.Command, TimeText.Clamp(episode.SinceMs),
             episode.IsOpen ? null : TimeText.Clamp(episode.EndedMs),
-            episode.IsOpen ? [.. ProblemList.EffectsOf(problem, status.Problems ?? []).Select(effect => effect.Message)] : []);
+            episode.IsOpen ? [.. ProblemList.EffectsOf(problem, all).Select(effect => effect.Message)] : []);
     }
 }
 

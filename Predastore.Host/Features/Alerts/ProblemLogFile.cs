@@ -20,6 +20,11 @@ internal sealed partial class ProblemLogFile(NodeProblems problems, string folde
     private volatile bool _isLoaded, _hasFailed;
     private ulong _savedDigest = problems.Digest;
 
+    /// <summary>Null if the file does not exist, and empty if it is too large.</summary>
+    public static byte[]? Read(string path) => new FileInfo(path) is not { Exists: true } file ? null
+        : file.Length <= ProblemLogFormat.BytesMax ? File.ReadAllBytes(path)
+        : [];
+
     /// <summary>Reads the file once, and then writes each change. It costs nothing while there is none.</summary>
     public Task SyncAsync() => _isLoaded && (Volatile.Read(ref _savedDigest) == problems.Digest || !problems.IsShared)
         ? Task.CompletedTask
@@ -54,9 +59,8 @@ internal sealed partial class ProblemLogFile(NodeProblems problems, string folde
     private void Load()
     {
         _isLoaded = true;
-        if (new FileInfo(_path) is not { Exists: true } file)
+        if (Read(_path) is not { } bytes)
             return;
-        byte[] bytes = file.Length <= ProblemLogFormat.BytesMax ? File.ReadAllBytes(_path) : [];
         if (problems.Take(bytes))
             Volatile.Write(ref _savedDigest, ProblemLogFormat.DigestOf(bytes));
         else

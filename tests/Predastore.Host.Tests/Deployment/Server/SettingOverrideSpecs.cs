@@ -48,14 +48,8 @@ public sealed class SettingOverrideSpecs
         await using RealDoor door = await RealDoor.StartAsync(
             SettingsActions.Show.By(_ => Task.FromResult(new SettingsDocument("", "r", [node]))),
             SettingsActions.Set.By((change, _) => Task.FromResult(new SettingsDocument(change.Toml, "r", [node]))));
-        using var runner = new CommandRunner
-        {
-            Environment =
-            {
-                ["AWS_ACCESS_KEY_ID"] = RealDoor.Admin.AccessKeyId, ["AWS_SECRET_ACCESS_KEY"] = RealDoor.Admin.SecretAccessKey,
-                ["AWS_REGION"] = RealDoor.Region, ["AWS_ENDPOINT_URL"] = $"{door.Address}", ["AWS_CA_BUNDLE"] = door.CaFile,
-            },
-        };
+        using CommandRunner runner = RealDoor.Runner();
+        (runner.Environment["AWS_ENDPOINT_URL"], runner.Environment["AWS_CA_BUNDLE"]) = ($"{door.Address}", door.CaFile);
 
         Assert.Equal(exit, await runner.RunAsync("admin", "settings", "set", assignment));
         Assert.Contains("On node 2, S3D_CORS_ORIGINS overrides [s3] cors_origins", runner.Out.ToString());
