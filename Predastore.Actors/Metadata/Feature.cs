@@ -414,6 +414,8 @@ public static class Feature
 
     /// <summary>Access keys, remotes and replication keys record who has created them.</summary>
     public const uint Creators = 7;
+    /// <summary>A host may keep its key files encrypted under a key that is split across its drives.</summary>
+    public const uint SplitKeys = 7;
 
     /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
     public const uint ReplicaTroubles = 7;

@@ -51,6 +51,9 @@ public sealed record ClusterNodeSettings
     /// <summary>Master key files, the current one first.</summary>
     public required IReadOnlyList<string> MasterKeyFiles { get; init; }
 
+    /// <summary>Reads such a file if the host keeps it encrypted.</summary>
+    public Func<string, byte[]?>? ReadLockedKeys { get; init; }
+
     /// <summary>Folder of the metadata replica; null on a node without one.</summary>
     public required string? ReplicaFolder { get; init; }
 

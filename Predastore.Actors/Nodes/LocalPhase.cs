@@ -24,7 +24,7 @@ internal sealed class LocalPhase
         };
         Config files = NodeConfiguration.Load(settings.System.Timing);
         Hocon = settings.System.Overrides?.WithFallback(files) ?? files;
-        Masters = MasterKeys.Load(settings.MasterKeyFiles);
+        Masters = MasterKeys.Load(settings.MasterKeyFiles, settings.ReadLockedKeys);
         Monitored = new MonitoredDisk(settings.Disk);
         Disk = new ReservingDisk(
             Monitored, settings.StorageFolders.Values.Append(settings.ReplicaFolder).OfType<string>(),

@@ -33,11 +33,15 @@ internal sealed record ServerRecord(Uri Endpoint, string Region, string KeyId, s
     {
         if (environment(StatusTarget.EndpointFileVariable) is { Length: > 0 } file)
             return Beside(file);
-        string? directory = environment("XDG_STATE_HOME") is { } state && Path.IsPathRooted(state)
-            ? Path.Combine(state, "predastore")
-            : ProfileStore.InHome(environment, ".local", "state", "predastore");
+        string? directory = StateDirectoryOf(environment);
         return directory is null ? null : Path.Combine(directory, $"{Network()}{endpoint.Host}-{endpoint.Port}{Extension}");
     }
+
+    /// <summary>The user's directory for such files; null if the environment has none.</summary>
+    public static string? StateDirectoryOf(Func<string, string?> environment)
+        => environment("XDG_STATE_HOME") is { } state && Path.IsPathRooted(state)
+            ? Path.Combine(state, "predastore")
+            : ProfileStore.InHome(environment, ".local", "state", "predastore");
 
     /// <summary>The file that belongs to that of <see cref="StatusTarget.EndpointFileVariable"/>.</summary>
     public static string Beside(string endpointFile) => endpointFile + Extension;

@@ -27,6 +27,7 @@ internal static class CommandLine
         root.Subcommands.Add(new GrowCommand(context).Create());
         root.Subcommands.Add(CertsCommand.Create(context));
         root.Subcommands.Add(KeygenCommand.Create(context));
+        root.Subcommands.Add(RootSecretCommand.Create(context));
         root.Subcommands.Add(WaitCommand.Create(context));
         root.Subcommands.Add(SupportCommand.Create(context));
         root.Subcommands.Add(CheckCommand.Create(context));

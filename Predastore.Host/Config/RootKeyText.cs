@@ -7,11 +7,15 @@ namespace Predastore.Host.Config;
 /// <param name="IsShown">True for a terminal.</param>
 internal sealed record RootKeyText(RootKey Key, bool IsShown)
 {
+    /// <summary>The command that prints it, if its file is encrypted.</summary>
+    public string? Command { get; init; }
+
     /// <summary>The secret, or where it is.</summary>
-    public string ForReader => IsShown ? Key.Secret : $"in {Key.Source}";
+    public string ForReader => IsShown ? Key.Secret : Command is null ? $"in {Key.Source}" : $"printed by {Command}";
 
     /// <summary>A word for a shell that expands to the secret.</summary>
-    public string ForShell => IsShown ? ShellText.Word(Key.Secret) : $"$(sed -n '{Script}' {ShellText.Word(Key.Source)})";
+    public string ForShell
+        => IsShown ? ShellText.Word(Key.Secret) : $"$({Command ?? $"sed -n '{Script}' {ShellText.Word(Key.Source)}"})";
 
     private string Script => Path.GetExtension(Key.Source) is ".toml"
         ? """/^secret_access_key = /{s/.*= "\(.*\)".*/\1/p;q;}"""

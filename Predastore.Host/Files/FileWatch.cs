@@ -78,7 +78,7 @@ internal abstract class FileWatch(string what, IReadOnlyList<string> files, bool
     {
         try
         {
-            return Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)));
+            return Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(KeyFiles.PathOf(file))));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

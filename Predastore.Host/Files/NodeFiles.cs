@@ -55,7 +55,7 @@ internal static class NodeFiles
     {
         try
         {
-            using MasterKeys keys = MasterKeys.Load(files);
+            using MasterKeys keys = KeyFiles.Load(files);
             return [.. keys.All.Select(key => MasterKey.NameOf(key.Id))];
         }
         catch (MasterKeyException e)

@@ -49,6 +49,7 @@ internal static class ActorSettings
             PlainReadsPort = plan.PlainReadsPort,
             Hub = self.SharesProcess ? process.Hub : null,
             MasterKeyFiles = self.MasterKeyFiles,
+            ReadLockedKeys = Files.KeyFiles.ReadLocked,
             LifecycleDay = TimeSpan.FromSeconds(plan.Of(NodeSetting.LifecycleDaySeconds)),
             CopiesBytesMax = plan.Of(NodeSetting.CopiesUpToKib) << 10,
             InlineBytesMax = plan.Of(NodeSetting.InlineUpToKib) << 10,

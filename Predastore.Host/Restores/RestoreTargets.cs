@@ -121,6 +121,7 @@ internal static class RestoreTargets
     // The copy of the key in one directory may be damaged, or older than the others.
     private static MasterKeys? LoadKeys(string[] named, IReadOnlyList<string> own)
     {
+        Files.KeyFiles.Open(own);
         if (named.Length > 0)
             return SavedKeyFiles.Load(named);
         if (own.Count > 0)
@@ -130,7 +131,7 @@ internal static class RestoreTargets
         {
             try
             {
-                all.AddRange(MasterKeyFile.ReadAll(new StoreKeys(home).MasterFile));
+                all.AddRange(MasterKeyFile.ReadAll(new StoreKeys(home).MasterFile, Files.KeyFiles.ReadLocked));
             }
             catch (Exception error) when (error is MasterKeyException or IOException)
             {

@@ -17,7 +17,7 @@ internal static class SavedKeyFiles
     {
         try
         {
-            return MasterKeys.Load(files);
+            return KeyFiles.Load(files);
         }
         catch (MasterKeyException error) when (error.LacksKey)
         {
@@ -56,6 +56,6 @@ internal static class SavedKeyFiles
             File.Move(file, $"{file}.damaged-{Guid.NewGuid():N}");
         }
 
-        PrivateFile.Replace(file, keys);
+        KeyFiles.Replace(file, keys);
     }
 }

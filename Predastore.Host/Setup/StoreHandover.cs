@@ -32,8 +32,7 @@ internal static class StoreHandover
         RootKey root = settings.Root ?? (keys.HasRoot
             ? keys.Root()
             : throw Wrong($"the root key is not known; set {RootKey.User} and {RootKey.Password} as for 's3d server'"));
-        byte[] bytes = [.. masters.SelectMany(file => File.ReadAllBytes(file).Chunk(Shards.Crypto.MasterKey.SizeBytes))
-            .DistinctBy(Convert.ToHexString).SelectMany(key => key)];
+        byte[] bytes = MemberKeys.Read(masters);
         var plan = new ClusterPlan
         {
             Hosts = [host],

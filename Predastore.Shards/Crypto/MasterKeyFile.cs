@@ -15,13 +15,14 @@ public static class MasterKeyFile
     /// <exception cref="MasterKeyException">
     /// The file is missing, no regular file, cannot be read, has another length than 32, or is open to group or others.
     /// </exception>
-    public static MasterKey Read(string path) => Read(path, 1)[0];
+    public static MasterKey Read(string path) => Read(path, 1, null)[0];
 
     /// <summary>As <see cref="Read(string)"/>, also for a file of several keys.</summary>
     /// <exception cref="MasterKeyException">As there.</exception>
-    public static IReadOnlyList<MasterKey> ReadAll(string path) => Read(path, MasterKeys.KeysMax);
+    public static IReadOnlyList<MasterKey> ReadAll(string path, Func<string, byte[]?>? readMissing = null)
+        => Read(path, MasterKeys.KeysMax, readMissing);
 
-    private static MasterKey[] Read(string path, int keysMax)
+    private static MasterKey[] Read(string path, int keysMax, Func<string, byte[]?>? readMissing)
     {
         if (string.IsNullOrWhiteSpace(path)) throw new MasterKeyException("The master key file has an empty name.");
         try
@@ -29,6 +30,12 @@ public static class MasterKeyFile
             if (Directory.Exists(path))
                 throw new MasterKeyException(
                     $"Master key {path} is a directory: specify a file of {MasterKey.SizeBytes} raw bytes.");
+            if (!File.Exists(path) && readMissing?.Invoke(path) is { } content)
+            {
+                CheckLength(path, content.Length, keysMax);
+                return [.. content.Chunk(MasterKey.SizeBytes).Select(key => new MasterKey(key))];
+            }
+
             if (!File.Exists(path))
                 throw new MasterKeyException($"Master key file {path} does not exist.") { LacksKey = true };
             // Check this before opening, because a pipe would block and has no length.

@@ -33,7 +33,12 @@ public sealed class MasterKeys : IDisposable
 
     /// <summary>Reads key files; see <see cref="MasterKeyFile.ReadAll"/> for what is refused.</summary>
     /// <exception cref="MasterKeyException">A file is refused.</exception>
-    public static MasterKeys Load(params IReadOnlyList<string> paths)
+    public static MasterKeys Load(params IReadOnlyList<string> paths) => Load(paths, readMissing: null);
+
+    /// <inheritdoc cref="Load(IReadOnlyList{string})"/>
+    /// <param name="paths">The files.</param>
+    /// <param name="readMissing">Returns the content of a file that does not exist, if it is stored in another form.</param>
+    public static MasterKeys Load(IReadOnlyList<string> paths, Func<string, byte[]?>? readMissing)
     {
         if (paths.Distinct().Count() != paths.Count)
             throw new MasterKeyException("The same master key is given twice: specify each key file once.");
@@ -43,7 +48,8 @@ public sealed class MasterKeys : IDisposable
             foreach (string path in paths)
             {
                 // The files that rotations save overlap with each other, and with the file of the node.
-                ILookup<bool, MasterKey> byKnown = MasterKeyFile.ReadAll(path).ToLookup(key => keys.Exists(k => k.Id == key.Id));
+                ILookup<bool, MasterKey> byKnown =
+                    MasterKeyFile.ReadAll(path, readMissing).ToLookup(key => keys.Exists(k => k.Id == key.Id));
                 keys.AddRange(byKnown[false]);
                 foreach (MasterKey known in byKnown[true]) known.Dispose();
             }

@@ -16,7 +16,7 @@ internal static class CommandGroups
     {
         ["s3d"] =
         [
-            ("Run a store", "server token wait"),
+            ("Run a store", "server token wait root-secret"),
             ("Monitor and manage it", "status bucket admin support"),
             ("Recover", "recover restore site"),
             ("This program", "profile completion version help"),

@@ -20,7 +20,7 @@ internal static class MountRules
         { AllowsUnmounted: true } or { Disk: not null } or { State: not null } or { HasReplica: true } => null,
         { MissingMount: { } point } => Advice(directory.Path, $"/etc/fstab names a file system for {point} that is not mounted"),
         { ParentExists: false } when member is not null => Missing(directory),
-        _ => WhyUnmounted(directory.Path, directory.Place, member),
+        _ => WhyUnmounted(directory.Path, directory.Place, member?.Mounts),
     };
 
     /// <summary>For an empty directory beside the data disks that a host already has.</summary>
@@ -44,9 +44,9 @@ internal static class MountRules
         return directory.Exists ? Advice(directory.Path, $"{directory.Path} has no file system of its own") : Missing(directory);
     }
 
-    /// <summary>Compares an empty directory with the mount that the cluster has recorded for it.</summary>
-    public static string? WhyUnmounted(string path, FolderPlace? place, ClusterMember? member)
-        => member?.Mounts?.GetValueOrDefault(path) is { } before && place?.IsBeneath(before) == true
+    /// <summary>Compares an empty directory with the mount that was recorded for it.</summary>
+    public static string? WhyUnmounted(string path, FolderPlace? place, IReadOnlyDictionary<string, FolderPlace>? mounts)
+        => mounts?.GetValueOrDefault(path) is { } before && place?.IsBeneath(before) == true
             ? Advice(path, $"{path} was on its own file system, which is no longer mounted at {before.MountPoint}")
             : null;
 

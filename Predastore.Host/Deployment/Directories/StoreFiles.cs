@@ -16,15 +16,15 @@ internal static class StoreFiles
     public static string SpareOf(string file) => file + ".spare";
 
     /// <summary>The content of the spare of a file; null if it is missing or damaged.</summary>
-    public static byte[]? ReadSpare(string file) => ChecksummedFile.TryRead(new FileDisk(), SpareOf(file));
+    public static byte[]? ReadSpare(string file) => ChecksummedFile.TryDecode(Read(SpareOf(file)));
 
     /// <summary>Deletes the spare if the content is empty.</summary>
-    public static void WriteSpare(string file, byte[] content)
+    public static void WriteSpare(string file, byte[] content, bool isSecret)
     {
         if (content.Length > 0)
-            Write(SpareOf(file), ChecksummedFile.Encode(content));
-        else if (File.Exists(SpareOf(file)))
-            File.Delete(SpareOf(file));
+            Write(SpareOf(file), ChecksummedFile.Encode(content), isSecret);
+        else
+            KeyFiles.Delete(SpareOf(file));
     }
 
     /// <summary>Empty if the file is missing, or the disk cannot return it.</summary>
@@ -32,7 +32,7 @@ internal static class StoreFiles
     {
         try
         {
-            return File.Exists(file) ? File.ReadAllBytes(file) : [];
+            return KeyFiles.Read(file) ?? [];
         }
         catch (IOException)
         {
@@ -42,9 +42,13 @@ internal static class StoreFiles
     }
 
     /// <summary>Replaces a file, unless it has the content already.</summary>
-    public static void Write(string file, byte[] content)
+    public static void Write(string file, byte[] content, bool isSecret = false)
     {
-        if (!IsLink(file) && !Read(file).AsSpan().SequenceEqual(content))
+        if (IsLink(file) || Read(file).AsSpan().SequenceEqual(content))
+            return;
+        if (isSecret)
+            KeyFiles.Replace(file, content);
+        else
             PrivateFile.Replace(file, content);
     }
 

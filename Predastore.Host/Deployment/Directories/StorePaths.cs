@@ -14,6 +14,8 @@ namespace Predastore.Host.Deployment.Directories;
 /// DIR/_predastore/master.key       unless it is kept elsewhere
 /// DIR/_predastore/root.key         unless variables give the key
 /// DIR/_predastore/*.spare          checksummed copies of these three
+/// DIR/_predastore/*.locked         the keys and their spares instead, if they are encrypted; see KeyFiles
+/// DIR/_predastore/key.share        then, the ShareFile of this drive
 /// DIR/_predastore/last-start.toml  see LastStart; in the home only
 /// DIR/_predastore/enrollment       a random ID, until the host is admitted
 /// DIR/_predastore/member           the MemberState

@@ -54,7 +54,7 @@ internal static class AdmissionRules
         if (MemberOf(definition, applicant) is { } member)
         {
             // A host that boots without its mounts looks like a wiped one, and would rebuild everything on its system disk.
-            string? unmounted = applicant.Places?.Select(one => MountRules.WhyUnmounted(one.Key, one.Value, member))
+            string? unmounted = applicant.Places?.Select(one => MountRules.WhyUnmounted(one.Key, one.Value, member.Mounts))
                 .FirstOrDefault(why => why is not null);
             return unmounted is null
                 ? definition.With(member with { Enrollment = enrollment })

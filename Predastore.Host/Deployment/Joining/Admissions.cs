@@ -60,7 +60,7 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         if (user == Scram.RootUser && !isKnown && member.Input.HasData)
             throw new StartupException(
                 $"this host was wiped during the formation; set {PeerContacts.SecretVariable} on all hosts");
-        return Welcome(new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant);
+        return Welcome(new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant, maySplitKey: true);
     }
 
     private async Task<PeerResponse> AdmitLaterAsync(
@@ -109,10 +109,10 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
                 IsAdditional = isAdditional,
                 ReplacesDisks = !isAdditional && applicant.DataOf is null && areOthersWhole,
             },
-            applicant);
+            applicant, maySplitKey: node.Levels.IsRaising || rows.Cluster.FeatureLevel >= Feature.SplitKeys);
     }
 
-    private PeerResponse Welcome(MemberState state, Applicant applicant)
+    private PeerResponse Welcome(MemberState state, Applicant applicant, bool maySplitKey)
     {
         state = state with { MasterKey = member.Authority.KeyId };
         byte[] keys = MemberKeys.Read(member.KeyFiles);
@@ -123,6 +123,6 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         };
         return ClusterSecrets.Decrypt(member.State.Secrets, keys) is null
             ? new PeerResponse("its master key file is missing or damaged; restore that file")
-            : new PeerResponse(Welcome: new Welcome(state, secrets, keys));
+            : new PeerResponse(Welcome: new Welcome(state, secrets, keys) { MaySplitKey = maySplitKey });
     }
 }

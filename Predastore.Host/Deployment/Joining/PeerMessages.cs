@@ -45,7 +45,11 @@ internal sealed record Applicant(
 }
 
 /// <summary>All that an admitted host needs to start.</summary>
-internal sealed record Welcome(MemberState State, ClusterSecrets Secrets, byte[] MasterKeys);
+internal sealed record Welcome(MemberState State, ClusterSecrets Secrets, byte[] MasterKeys)
+{
+    /// <summary>True if no host of the cluster can go back to a version that needs plain key files.</summary>
+    public bool MaySplitKey { get; init; }
+}
 
 /// <summary>What a member tells another one.</summary>
 /// <param name="Node">Its node number.</param>

@@ -3,6 +3,7 @@ using Predastore.Actors.Metadata;
 using Predastore.Actors.Nodes;
 using Predastore.Host.Deployment.Definition;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Files;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Shards.Crypto;
 
@@ -70,7 +71,7 @@ internal sealed class KeyReceiver(LocalMember member, ClusterNode node)
         }
 
         if (!HasLoaded(MemberKeys.Read(member.KeyFiles)))
-            Masters.Renew(MasterKeys.Load(member.KeyFiles));
+            Masters.Renew(KeyFiles.Load(member.KeyFiles));
         return true;
     }
 

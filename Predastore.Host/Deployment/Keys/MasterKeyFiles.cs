@@ -58,7 +58,7 @@ internal sealed class MasterKeyFiles(IReadOnlyList<string> files, IReadOnlyList<
             else if (files.Contains(file))
                 throw new MasterKeyException($"{file} has only old keys; move it away, and restart the node without that file");
             else
-                File.Delete(file);
+                KeyFiles.Delete(file);
         }
     }
 
@@ -83,9 +83,9 @@ internal sealed class MasterKeyFiles(IReadOnlyList<string> files, IReadOnlyList<
         try
         {
             string target = TargetOf(file);
-            if (new FileInfo(target).IsReadOnly)
+            if (new FileInfo(KeyFiles.PathOf(target)).IsReadOnly)
                 throw new IOException("it is read-only");
-            PrivateFile.Replace(target, Join(keys));
+            KeyFiles.Replace(target, Join(keys));
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

@@ -35,8 +35,8 @@ internal static class MemberKeys
     public static void Install(byte[] keys, IReadOnlyList<string> named, string directory)
     {
         string[] files = [.. named.DefaultIfEmpty(StoreKeys.MasterFileOf(directory))];
-        if (!Path.Exists(files[0]))
-            PrivateFile.WriteNew(files[0], keys);
+        if (!KeyFiles.Exists(files[0]))
+            KeyFiles.Replace(files[0], keys);
         else if (!IdsIn(Read(files)).Intersect(IdsIn(keys)).Any())
             throw new StartupException($"{files[0]} is not the master key of this cluster; move it away, and start again");
     }

@@ -5,6 +5,7 @@ using Predastore.Host.Config;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Files;
 using Predastore.Shards.Crypto;
+using Predastore.Shards.Disk;
 using static Predastore.Host.Deployment.Keys.KeyFileRules;
 using static Predastore.Host.Deployment.Keys.RawKeys;
 
@@ -27,10 +28,21 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     private readonly FileUpkeep _upkeep = new(
         directories,
         directories.SelectMany(own => new[] { MasterIn(own), RootIn(own), NoteIn(own) })
-            .SelectMany(file => new[] { file, StoreFiles.SpareOf(file) }).Concat(named));
+            .SelectMany(file => new[] { file, StoreFiles.SpareOf(file) })
+            .SelectMany(file => new[] { file, file + KeyFiles.LockedSuffix })
+            .Concat(directories.Select(ShareFile.PathIn)).Concat(named));
+
+    // Directories of removed disks. They stay removed when their drives are unmounted.
+    private readonly HashSet<string> _erased = [];
 
     // Read once: later damage to the file must not reach its spares.
     private byte[]? _rootKey;
+
+    /// <summary>Null to leave the key files as they are, plain or encrypted.</summary>
+    public KeySplitter? Splitter { get; init; }
+
+    /// <summary>False if the operator keeps the master key in a place of their own.</summary>
+    public bool HoldsKey => named.Count == 0 && !StoreFiles.IsLink(MasterIn(Home));
 
     private string Home => directories[0];
 
@@ -50,7 +62,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         string[] masters = keys.Masters(named, isNew), ours = NotForeign();
         if (!masters.Contains(keys.MasterFile))
         {
-            warnings.AddRange(ours.Select(MasterIn).Where(File.Exists).Except(named)
+            warnings.AddRange(ours.Select(MasterIn).Except(named).Select(KeyFiles.PathOf).Where(File.Exists)
                 .Select(file => $"{file} lets anyone who steals that disk decrypt the data; delete it, "
                     + "unless --encryption-key-file leads to that same file"));
         }
@@ -82,40 +94,73 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         return Copy(ours, [Home], Spared(ours), isRunning: false);
     }
 
-    public Job JobOf(ClusterNode node) => new("spare copies of key files", JobEffects.None, Interval, round => Task.Run(
+    /// <param name="node">The running node.</param>
+    /// <param name="number">Its number.</param>
+    /// <param name="savedKeys">The IDs of the master keys that the operator has saved.</param>
+    public Job JobOf(ClusterNode node, uint number, Func<IReadOnlyList<string>> savedKeys) => new(
+        "spare copies of key files", JobEffects.None, Interval, round => Task.Run(
         () =>
         {
-            if (node is { IsReady: true, Reports.LastSeen: { } seen })
-                Maintain(seen.ClusterId, seen.Region, node.Masters.Keys.Needed, seen.FeatureLevel >= Feature.SpareFiles);
-            else
+            if (node is not { IsReady: true, Reports.LastSeen: { } seen })
+            {
                 round.Pause = ReadyPoll;
+                return;
+            }
+
+            IReadOnlySet<ulong> needed = node.Masters.Keys.Needed;
+            bool isSaved = needed.Count > 0 && !needed.Select(MasterKey.NameOf).Except(savedKeys()).Any();
+            var disks = DiskFacts.Of(seen, number, isSaved);
+            Maintain(seen.ClusterId, seen.Region, needed, seen.FeatureLevel >= Feature.SpareFiles, disks);
         },
         round.Cancel).WaitAsync(round.Cancel))
     { FirstPause = TimeSpan.Zero };
 
     /// <summary>One round of the job: fills new disks, copies added keys, and spares what the metadata has confirmed.</summary>
-    public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares) => _upkeep.Run(
-        (cluster, region, string.Join(' ', needed.Order()), writesSpares), () => Update(cluster, region, needed, writesSpares));
+    public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares, DiskFacts? disks = null)
+        => _upkeep.Run(
+            (cluster, region, string.Join(' ', needed.Order()), writesSpares, disks?.Digest),
+            () => Update(cluster, region, needed, writesSpares, disks));
 
-    private void Update(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares)
+    private void Update(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares, DiskFacts? disks)
     {
+        Dictionary<string, uint?> ids = directories.ToDictionary(own => own, own => DiskIn(own, cluster));
+        string[] removed = [.. directories.Skip(1).Where(own => _erased.Contains(own) || disks?.IsRemoved(ids[own]) == true)];
+
         // A home that holds only metadata has no disk.
-        string[] accepted = [.. directories.Where(
+        string[] accepted = [.. directories.Except(removed).Where(
             own => ClusterOf(own) is { } id ? id == cluster : own == Home && StoreFolders.IsSetUp(own))];
         byte[][] confirmed = [.. KeysOf(accepted.Select(MasterIn), StoreFiles.Read).Concat(Spared(accepted))
             .Where(key => needed.Contains(IdOf(key))).OrderBy(IdOf)];
-        Copy(accepted, accepted, confirmed, isRunning: true);
+        string[] targets = [.. accepted.Where(own => own == Home || disks?.Stays(ids[own]) != false)];
+        Copy(accepted, targets, confirmed, isRunning: true);
         byte[] layout = note is null ? [] : (note with { Region = region }).Encode();
-        Each(accepted, own =>
+        Each(targets, own =>
         {
             if (note is not null)
                 StoreFiles.Write(NoteIn(own), layout);
             if (!writesSpares || needed.Count == 0)
                 return;
-            StoreFiles.WriteSpare(MasterIn(own), Join(Except(confirmed, Elsewhere)));
+            StoreFiles.WriteSpare(MasterIn(own), Join(Except(confirmed, Elsewhere)), isSecret: true);
             _rootKey ??= StoreFiles.IsLink(RootIn(own)) ? [] : StoreFiles.Read(RootIn(own));
-            StoreFiles.WriteSpare(RootIn(own), _rootKey);
-            StoreFiles.WriteSpare(NoteIn(own), layout);
+            StoreFiles.WriteSpare(RootIn(own), _rootKey, isSecret: true);
+            StoreFiles.WriteSpare(NoteIn(own), layout, isSecret: false);
+        });
+        if (disks is null)
+            return;
+        string[] data = [.. accepted.Where(own => disks.Stays(ids[own]))];
+        var places = new KeyPlaces([.. directories.Except(removed)], accepted, data)
+        {
+            LacksDisk = disks.Own.Except(ids.Values.OfType<uint>()).Any(),
+        };
+        Splitter?.Update(places, disks.Tolerance, disks.MayBegin && HoldsKey);
+
+        // The drive may go back to its vendor. But it keeps its keys while the files of the node lack one.
+        bool isSafe = needed.Count > 0 && !StoreFiles.HasFailed
+            && needed.IsSubsetOf(KeysOf(named.Append(MasterIn(Home)), StoreFiles.Read).Select(IdOf));
+        Each(removed.Where(own => isSafe && ids[own] is not null), own =>
+        {
+            _erased.Add(own);
+            KeySplitter.Erase(own);
         });
     }
 
@@ -131,7 +176,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
             // A file whose keys cannot all be carried over may hold the only copy of a retired key.
             bool isUnusable = has is [] && new FileInfo(file) is { Exists: true, Length: >= MasterKey.SizeBytes };
             if (keys.Length > 0 && (isUnusable || (keys.Length == MasterKeys.KeysMax && Except(has, keys) is not [])))
-                File.Move(file, $"{file}.damaged-{Guid.NewGuid():N}");
+                KeyFiles.Move(file, $"{file}.damaged-{Guid.NewGuid():N}");
             return (Join(keys), lacks && file == MasterIn(Home));
         });
         byte[]? spare = null;
@@ -149,21 +194,23 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
             Each(sources.Select(fileIn), file =>
             {
                 if (!StoreFiles.IsLink(file))
-                    copies[file] = new KeyCopy(StoreFiles.Read(file), File.GetLastWriteTimeUtc(file));
+                    copies[file] = new KeyCopy(StoreFiles.Read(file), File.GetLastWriteTimeUtc(KeyFiles.PathOf(file)));
             });
-            if (isRunning && copies.GetValueOrDefault(fileIn(Home)) is { Bytes: [] } && !IsHomeNew(sources))
+            if (isRunning && copies.GetValueOrDefault(fileIn(Home)) is { Bytes: [] } && !IsHomeNew(sources)
+                && KeyFiles.PathOf(fileIn(Home)) == fileIn(Home))
                 return; // The operator is moving, rewriting or revoking the key.
             Each(targets.Select(fileIn).Where(copies.ContainsKey), file =>
             {
                 (byte[] bytes, bool isRepair) = rule(file, copies[file], [.. copies.Values]);
                 if (bytes is [] || bytes.AsSpan().SequenceEqual(copies[file].Bytes))
                     return;
-                PrivateFile.Replace(file, bytes);
+                KeyFiles.Replace(file, bytes);
                 if (isRepair)
                     repaired.Add($"{file} was damaged or missing, and has been repaired from a copy; check that disk");
 
                 // A copy must not look like an edit.
-                File.SetLastWriteTimeUtc(file, copies.Values.Select(copy => copy.Time).Append(DateTime.UnixEpoch).Max());
+                File.SetLastWriteTimeUtc(
+                    KeyFiles.PathOf(file), copies.Values.Select(copy => copy.Time).Append(DateTime.UnixEpoch).Max());
             });
         }
     }
@@ -178,7 +225,14 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     }
 
     private static bool HasSpare(string own)
-        => File.Exists(StoreFiles.SpareOf(MasterIn(own))) || File.Exists(StoreFiles.SpareOf(RootIn(own)));
+        => new[] { MasterIn(own), RootIn(own) }.Any(file => File.Exists(KeyFiles.PathOf(StoreFiles.SpareOf(file))));
+
+    private static uint? DiskIn(string own, Guid cluster)
+    {
+        DiskIdentity? disk = null;
+        StoreFiles.Try(() => disk = StoreFolders.IdentityOf(Path.Combine(own, StorePaths.DiskName)));
+        return disk?.ClusterId == cluster ? disk?.Number : null;
+    }
 
     private static Guid? ClusterOf(string own)
     {

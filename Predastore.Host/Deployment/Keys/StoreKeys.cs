@@ -19,7 +19,7 @@ internal sealed class StoreKeys(string home)
     public string MasterFile => Path.Combine(home, MasterName);
 
     /// <summary>True if the store has made a root key.</summary>
-    public bool HasRoot => File.Exists(RootFile);
+    public bool HasRoot => KeyFiles.Exists(RootFile);
 
     private string RootFile => Path.Combine(home, RootName);
 
@@ -32,11 +32,17 @@ internal sealed class StoreKeys(string home)
     /// <exception cref="StartupException">The key is missing.</exception>
     public string[] Masters(IReadOnlyList<string> named, bool isNew)
     {
-        if (isNew && FilesOf(named)[0] is var first && !Path.Exists(first))
-            MasterKeyFile.Create(first);
+        if (isNew && FilesOf(named)[0] is var first && !KeyFiles.Exists(first))
+        {
+            if (first == MasterFile && KeyFiles.KeysOf(home) is not [])
+                KeyFiles.Replace(first, RandomNumberGenerator.GetBytes(MasterKey.SizeBytes));
+            else
+                MasterKeyFile.Create(first);
+        }
+
         string[] files = Existing(named);
         if (files.Contains(MasterFile))
-            MakePrivate(MasterFile);
+            MakePrivate(KeyFiles.PathOf(MasterFile));
         if (StoreFiles.SpareOf(MasterFile) is var spare && File.Exists(spare))
             StoreFiles.Try(() => MakePrivate(spare));
         return files;
@@ -44,11 +50,16 @@ internal sealed class StoreKeys(string home)
 
     /// <summary>As <see cref="Masters"/> for a store that exists. It changes nothing.</summary>
     /// <exception cref="StartupException">The key is missing.</exception>
-    public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !Path.Exists(file)) is { } missing
-        ? throw new StartupException(
+    public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !KeyFiles.Exists(file)) switch
+    {
+        null => FilesOf(named),
+        var split when KeyFiles.PathOf(split) != split => throw new StartupException(
+            "the master key is split across the drives of this host, and needs two of them; mount another one, or copy the file "
+            + $"of 's3d admin master-key export' to {split}"),
+        var missing => throw new StartupException(
             $"the master key {missing} is missing, and the data cannot be decrypted without it; "
-            + "put it back, or specify it with --encryption-key-file")
-        : FilesOf(named);
+            + "put it back, or specify it with --encryption-key-file"),
+    };
 
     /// <summary>The root key that the store has made. It makes one now if it has none.</summary>
     /// <exception cref="StartupException">The file is damaged.</exception>
@@ -58,10 +69,10 @@ internal sealed class StoreKeys(string home)
         {
             string id = RandomNumberGenerator.GetString("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", 20);
             string secret = RandomNumberGenerator.GetHexString(40, lowercase: true);
-            PrivateFile.WriteNew(RootFile, Encoding.UTF8.GetBytes($"{RootKey.User}={id}\n{RootKey.Password}={secret}\n"));
+            KeyFiles.Replace(RootFile, Encoding.UTF8.GetBytes($"{RootKey.User}={id}\n{RootKey.Password}={secret}\n"));
         }
 
-        return ParseRoot(File.ReadAllBytes(RootFile)) is { } key
+        return ParseRoot(KeyFiles.Read(RootFile) ?? []) is { } key
             ? key with { Source = RootFile }
             : throw new StartupException($"{RootFile} has no key; delete it in each directory, "
                 + "and the store generates a new one");
@@ -94,7 +105,7 @@ internal sealed class StoreKeys(string home)
     // Any directory may become the home, also one with a leftover copy of the named keys.
     private bool AddsTo(IReadOnlyList<string> named)
     {
-        bool adds = File.Exists(MasterFile);
+        bool adds = KeyFiles.Exists(MasterFile);
         StoreFiles.Try(() => adds = adds && (KeysIn(MasterFile) is not [_, ..] own
             || RawKeys.Except(own, [.. named.SelectMany(KeysIn)]) is not []));
         return adds;

@@ -71,6 +71,14 @@ internal sealed class Enrollment(
         => new MemberDirectories(settings.AllDirectories)
             .Create(state with { Secrets = secrets.Encrypt(masterKeys), IsJoining = true });
 
+    private void SplitKey(ClusterDefinition definition)
+    {
+        if (settings.MasterKeyFiles is not [] || StoreFiles.IsLink(StoreKeys.MasterFileOf(settings.AllDirectories[0])))
+            return;
+        var tolerance = new Tolerance(definition.Parity, definition.Members.Count(member => member.Disks.Count > 0));
+        new KeySplitter(new HostState(context.Environment).Directory).Begin(settings.AllDirectories, settings.Folders, tolerance);
+    }
+
     private string? WhyNotFound(Applicant? other) => other switch
     {
         _ when flags is { List: null } or { Token: not null } => "it is itself waiting to join a cluster",
@@ -90,6 +98,8 @@ internal sealed class Enrollment(
         {
             if (welcome.State is { IsAdditional: false, Definition.Version: > 0 })
                 context.Error.WriteLine($"s3d: this host takes the place of node {welcome.State.Node}, which had its address");
+            if (welcome.MaySplitKey)
+                SplitKey(welcome.State.Definition);
             MemberKeys.Install(welcome.MasterKeys, settings.MasterKeyFiles, settings.AllDirectories[0]);
             Store(welcome.State, welcome.Secrets, welcome.MasterKeys);
             return true;
@@ -103,6 +113,7 @@ internal sealed class Enrollment(
             settings.Parity.ApplyTo(AdmissionRules.Found(Guid.NewGuid().ToString("N"), empty, region, shared));
         if (_takeover is not null)
             definition = await CheckDrivesAsync(_takeover, definition, client, others, cancel);
+        SplitKey(definition);
         var keys = new StoreKeys(StorePaths.OwnOf(settings.AllDirectories[0]));
         string[] files = keys.Masters(settings.MasterKeyFiles, isNew: true);
         NodeFiles.CheckMasterKeys(files);

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Predastore.Host.Config;
 using Predastore.Host.Files;
 using Predastore.Host.Plans;
+using Predastore.Shards;
 using Predastore.Shards.Transport;
 
 namespace Predastore.Host.Deployment.Server;
@@ -18,10 +19,15 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
     {
         (string scheme, HostPort address) = node.Self.Ports.Main;
         bool showsKey = !isRootGiven && !hidesKey;
-        var secret = new RootKeyText(root, mayShowSecrets);
+        var secret = new RootKeyText(root, mayShowSecrets)
+        {
+            Command = showsKey && KeyFiles.PathOf(root.Source) != root.Source
+                ? $"{ThisProgram.Name} root-secret {ShellText.Word(folders[0])}"
+                : null,
+        };
         string key = !node.Of(NodeSetting.RootAccess)
             ? $"switched off by {node.Settings.SourceOf(NodeSetting.RootAccess)!.Source}"
-            : showsKey ? $"{root.Id}, secret {secret.ForReader}{(mayShowSecrets ? $", kept in {root.Source}" : "")}"
+            : showsKey ? $"{root.Id}, secret {secret.ForReader}{(mayShowSecrets ? $", kept in {KeyFiles.PathOf(root.Source)}" : "")}"
             : $"{(hidesKey ? "" : root.Id + ", ")}from {root.Source}";
         output.WriteLine(
             $"""
@@ -31,7 +37,7 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
             Root key    {key}
             Region      {node.Cluster.Region}
             Data        {string.Join(' ', folders)}: {Safety(node)}
-            Master key  {string.Join(" and ", node.Self.MasterKeyFiles)}: {Secrecy(node, folders)}
+            Master key  {string.Join(" and ", node.Self.MasterKeyFiles.Select(KeyFiles.PathOf))}: {Secrecy(node, folders)}
             Rewind      {rewind}
 
             To try it, in a shell:
@@ -86,7 +92,9 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
     private static string Disks(int count) => count == 1 ? "one disk" : $"{count} disks";
 
     private static string Secrecy(NodePlan node, IReadOnlyList<string> folders)
-        => node.Self.MasterKeyFiles.Any(file => folders.Any(folder => LocalPaths.IsWithin(file, folder)))
+        => node.Self.MasterKeyFiles.All(file => KeyFiles.PathOf(file) != file)
+            ? "split across the drives, so one stolen disk reveals names but no content"
+            : node.Self.MasterKeyFiles.Any(file => folders.Any(folder => LocalPaths.IsWithin(file, folder)))
             ? "stored with the data, so a stolen disk can be decrypted; use --encryption-key-file to keep it elsewhere"
             : "a stolen disk reveals names but no content; keep a copy, because the data cannot be decrypted without it";
 }

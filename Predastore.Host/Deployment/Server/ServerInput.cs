@@ -83,7 +83,8 @@ internal sealed class ServerInput(HostStorage storage, RedundantKeys keys, OwnAd
 
     public override IEnumerable<Job> Attach(Membership membership, MemberNode node)
     {
-        List<Job> jobs = [keys.JobOf(node.Node), _setup.Attach(node, membership)];
+        List<Job> jobs =
+            [keys.JobOf(node.Node, membership.Member.Node, () => membership.SavedKeys), _setup.Attach(node, membership)];
         if (node.Trust is { } trust)
         {
             jobs.Add(new MissedRotation(membership.Member, node, membership.RestartAsync).Job);

@@ -5,6 +5,7 @@ using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Deployment.Joining;
 using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Deployment.Members;
+using Predastore.Host.Files;
 using Predastore.Host.Nodes;
 using Predastore.Host.Plans;
 using Predastore.Host.Status;
@@ -17,6 +18,7 @@ namespace Predastore.Host.Deployment.Server;
 internal sealed class ServerStart(
     ServerSettings given, ClusterFlags flags, CommandContext context, Action<TextWriter, ServerGuide> guide)
 {
+    private readonly HostState _host = new(context.Environment);
     private ServerSettings? _settings;
 
     // The previous run in this process. A full disk may have kept it from saving what it has learned.
@@ -52,6 +54,8 @@ internal sealed class ServerStart(
         HostDirectories found = await FindAsync(settings, attempt.Cancel);
         if (_last is not null && found.IsNew && flags.Contacts is [])
             throw new StartupException("the directories of this node are empty or unreadable now; mount its disks");
+        if (found.IsNew && _host.WhyUnmounted(found) is { } unmounted)
+            throw new StartupException(unmounted);
         bool isAlone = !flags.NamesCluster && (found.State?.Definition.IsAlone ?? true);
         PeerContacts contacts = flags.ContactsOf(isAlone, settings.Root, context.Environment);
         var host = new HostSettings(settings, flags, attempt.Ports);
@@ -94,7 +98,13 @@ internal sealed class ServerStart(
         if (storage.Arrange(context.Out))
             state = state with { ConfirmedHome = storage.Home };
         StoreNote? note = isAlone ? (saved is null ? found.Note : null) ?? StoreInput.NoteOf(state.Definition) : null;
-        var keyFiles = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note);
+        var splitter = new KeySplitter(_host.Directory);
+        var keyFiles = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note)
+        {
+            Splitter = splitter,
+        };
+        if (found.IsNew && keyFiles.HoldsKey)
+            splitter.Begin(storage.Own, settings.Folders, new(state.Definition.Parity, Hosts: 1));
         PreparedKeys keys = keyFiles.Prepare(found.IsNew, settings.Root);
 
         // 4. Become the member, and tell the other hosts where it runs.
@@ -127,6 +137,7 @@ internal sealed class ServerStart(
         if (!plan.OpensPeerPorts)
             host.Record(run, lastStart, EnvironmentFile.Load(context.Environment));
         attempt.Warn([.. keys.Warnings, .. storage.Problems, .. ServerWarnings.Of(settings, member, plan, keys.Root)]);
+        _host.Remember(found.All.Where(one => found.IsNew || one.IsClaimed));
         _last = (member, setup);
         return [new Membership(member, run, contacts, context.Time)];
     }
@@ -185,9 +196,11 @@ internal sealed class ServerStart(
         MemberState[] owners = [.. found.All.Select(one => one.State).OfType<MemberState>()
             .DistinctBy(state => (state.Node, state.Definition.Id))];
         var address = new OwnAddress(flags, settings.Address.Host);
-        return found.WithoutForeign(owners.Length < 2
+        found = found.WithoutForeign(owners.Length < 2
             ? null
             : await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(flags.Contacts, cancel));
+        KeyFiles.Open([.. found.All.Where(one => one.Works).Select(one => StorePaths.OwnOf(one.Path))]);
+        return found;
     }
 
     // True if a member file has something that is only written at the level of these flags.

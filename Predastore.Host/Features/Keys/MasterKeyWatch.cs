@@ -23,7 +23,7 @@ internal sealed partial class MasterKeyWatch(IReadOnlyList<string> files, Master
         MasterKeys? read = null;
         try
         {
-            read = MasterKeys.Load(Files);
+            read = KeyFiles.Load(Files);
             string before = Names();
             keys.Renew(read);
             _warnings = [];
@@ -39,7 +39,7 @@ internal sealed partial class MasterKeyWatch(IReadOnlyList<string> files, Master
                 return;
 
             // The reason would advise a new key, and that opens nothing.
-            if (Files.FirstOrDefault(file => !Path.Exists(file)) is { } gone)
+            if (Files.FirstOrDefault(file => !Path.Exists(KeyFiles.PathOf(file))) is { } gone)
                 LogGone(log, gone);
             else
                 LogRefused(log, error.Message);

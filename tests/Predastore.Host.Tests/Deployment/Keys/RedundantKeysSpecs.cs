@@ -209,7 +209,7 @@ public sealed class RedundantKeysSpecs : IDisposable
         Directory.Delete(_temp["d3"], recursive: true);
         Format(3, Guid.NewGuid());
         Edit("d3/_predastore/master.key", NewKey(), minutes: 1);
-        StoreFiles.WriteSpare(_temp["d3/_predastore/master.key"], NewKey());
+        StoreFiles.WriteSpare(_temp["d3/_predastore/master.key"], NewKey(), isSecret: true);
         string[] before = Contents();
         File.Delete(Master);
         File.Delete(Master + ".spare");

@@ -1,0 +1,188 @@
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Files;
+using Predastore.Shards.Disk;
+
+namespace Predastore.Host.Deployment.Keys;
+
+/// <summary>
+/// Keeps a share of the <see cref="HostKey"/> on each drive, and the key files encrypted, so that one drive alone opens nothing.
+/// When a drive has left, the others get a new generation of shares, with which its share does not fit. Invariants: no file is
+/// encrypted before all drives have a share, and no share is dropped before all drives have the newest.
+/// </summary>
+/// <param name="stateDirectory">See <see cref="HostState"/>.</param>
+internal sealed class KeySplitter(string? stateDirectory)
+{
+    public Func<MountTable> ReadMounts { get; init; } = MountTable.Read;
+
+    /// <summary>Deletes all keys from the <c>_predastore</c> of a removed disk.</summary>
+    public static void Erase(string own)
+    {
+        foreach (string file in SecretsIn(own).Append(ShareFile.PathIn(own)))
+            KeyFiles.Delete(file);
+    }
+
+    /// <summary>Splits the key of a host that has none yet, so that it is never written in plain.</summary>
+    /// <param name="directories">Those of the command line.</param>
+    /// <param name="data">The data directories among them.</param>
+    /// <param name="tolerance">Of the store.</param>
+    public void Begin(IEnumerable<string> directories, IEnumerable<string> data, Tolerance tolerance)
+    {
+        string[] all = [.. directories.Select(StorePaths.OwnOf)];
+        Update(new(all, all, [.. data.Select(StorePaths.OwnOf)]), tolerance, mayBegin: true);
+    }
+
+    /// <summary>Brings the shares and the files in line with the drives. A failing drive leaves the rest to the next call.</summary>
+    /// <param name="places">The directories.</param>
+    /// <param name="tolerance">Of the store.</param>
+    /// <param name="mayBegin">True if a host whose key files are plain may encrypt them.</param>
+    public void Update(KeyPlaces places, Tolerance tolerance, bool mayBegin)
+    {
+        HostKey[] keys = KeyFiles.KeysOf(places.All[0]);
+        if (keys is [] && !(mayBegin && places.IsComplete && places.Data.Count >= SplitRules.DrivesMin))
+            return;
+
+        MountTable mounts = ReadMounts();
+        int[] disks = [.. Drives(mounts, places.Data).Select(drive => drive.Count)];
+        bool hasStateDrive = stateDirectory is not null
+            && mounts.TypeOf(stateDirectory) is not (null or "tmpfs" or "ramfs" or "overlay")
+            && !places.Usable.Any(own => ShareDrive(mounts, own, stateDirectory));
+        KeySplit split = SplitRules.For(disks, tolerance, hasStateDrive);
+        if (keys is [] && (split == KeySplit.None || disks.Length < SplitRules.DrivesMin))
+            return;
+        if (split == KeySplit.None && places.IsComplete)
+        {
+            Join(places);
+            return;
+        }
+
+        HostKey key = keys is [var current, ..] ? current : HostKey.Generate();
+        Dictionary<string, ShareFile?> found = places.Usable.ToDictionary(own => own, ShareFile.ReadIn);
+        string? former = found.Values.Select(file => file?.OnHost).FirstOrDefault(path => path is not null);
+        string? onHost = !places.IsComplete ? former
+            : split == KeySplit.DrivesAndHost ? Path.Combine(stateDirectory!, $"key-{key.Id:N}")
+            : null;
+        if (onHost is not null)
+            found[onHost] = ShareFile.ReadIn(onHost);
+        Dictionary<string, ShareFile> next = Plan(key, places, found, Drives(mounts, found.Keys), onHost);
+        bool isShared = TryEach(next.Values, file => file.Write());
+        if (keys is [] && !isShared)
+            return;
+        KeyFiles.Use(places.All, keys is [] ? [key] : keys);
+        if (!TryEach(places.Usable.SelectMany(SecretsIn), file => KeyFiles.Convert(file, key)) || !isShared || !places.IsComplete)
+            return;
+        if (TryEach(next.Values, file => (file with { Shares = file.Shares[^1..] }).Write()) && former != onHost)
+            DeleteOnHost(former);
+    }
+
+    // The files of a directory that hold keys, by the names that KeyFiles takes. A link leads to the operator's own place.
+    private static string[] SecretsIn(string own)
+    {
+        string[] files = [];
+        StoreFiles.Try(() => files = [.. new[] { StoreKeys.MasterName, StoreKeys.RootName }
+            .SelectMany(name => Directory.GetFiles(own, $"{name}*"))
+            .Where(file => !StoreFiles.IsLink(file) && !file.EndsWith(".tmp", StringComparison.Ordinal))
+            .Select(file => Path.GetExtension(file) == KeyFiles.LockedSuffix ? Path.ChangeExtension(file, null) : file)
+            .Distinct().Where(file => !StoreFiles.IsLink(file))]);
+        return files;
+    }
+
+    private static void Join(KeyPlaces places)
+    {
+        // A disk that is being drained must not get the plain key.
+        string[] staying = [.. places.Data.Prepend(places.All[0]).Distinct()];
+        if (!TryEach(staying.SelectMany(SecretsIn), file => KeyFiles.Convert(file, key: null)))
+            return;
+        KeyFiles.Use(places.All, []);
+        TryEach(places.Usable, own =>
+        {
+            DeleteOnHost(ShareFile.ReadIn(own)?.OnHost);
+            KeyFiles.Delete(ShareFile.PathIn(own));
+            if (!staying.Contains(own))
+                Erase(own);
+        });
+    }
+
+    private static void DeleteOnHost(string? directory)
+    {
+        if (directory is not null)
+            StoreFiles.Try(() => KeyFiles.Delete(ShareFile.PathIn(directory)));
+    }
+
+    private static bool TryEach<T>(IEnumerable<T> items, Action<T> step)
+    {
+        List<T> all = [.. items];
+        int done = 0;
+        foreach (T item in all)
+        {
+            StoreFiles.Try(() =>
+            {
+                step(item);
+                done++;
+            });
+        }
+
+        return done == all.Count;
+    }
+
+    // Each file keeps its older shares, and ends with one of the newest generation.
+    private static Dictionary<string, ShareFile> Plan(
+        HostKey key, KeyPlaces places, Dictionary<string, ShareFile?> found, List<List<string>> drives, string? onHost)
+    {
+        long generation = found.Values.SelectMany(file => file?.Shares ?? []).Where(share => share.Key == key.Id)
+            .Select(share => share.Generation).DefaultIfEmpty().Max();
+        bool isSettled = found.Values.All(file => file is null || file.Shares is [var only] && only.Generation == generation);
+        Guid?[] points = [.. drives.SelectMany(drive => drive.Select(own => Newest(own)?.X).Distinct())];
+        bool isRight = points.OfType<Guid>().Distinct().Count() == drives.Count && points.Length == drives.Count
+            && places.Usable.All(own => found[own] is { WasComplete: true } file && file.OnHost == onHost
+                && file.Others.Length + 1 == places.All.Count);
+        if (places.IsComplete && isSettled && !isRight)
+            generation++;
+
+        Dictionary<string, ShareFile> next = [];
+        foreach (List<string> drive in drives)
+        {
+            Guid x = drive.Select(own => Newest(own)?.X).FirstOrDefault(known => known is not null) ?? Guid.NewGuid();
+            foreach (string own in drive)
+            {
+                KeyShare? newest = Newest(own);
+                IEnumerable<KeyShare> older = found[own]?.Shares.Where(share => share != newest) ?? [];
+                next[own] = new ShareFile(
+                    [.. older, key.ShareOf(generation, newest?.X ?? x)], own, [.. places.All.Where(other => other != own)], onHost,
+                    places.IsComplete);
+            }
+        }
+
+        return next;
+
+        KeyShare? Newest(string own)
+            => found[own]?.Shares.LastOrDefault(share => (share.Key, share.Generation) == (key.Id, generation));
+    }
+
+    // Without a mount table, all paths are on one drive.
+    private static bool ShareDrive(MountTable mounts, string one, string other)
+        => mounts.FileSystemOf(one) == mounts.FileSystemOf(other) || mounts.ShareDrive(one, other);
+
+    private static List<List<string>> Drives(MountTable mounts, IEnumerable<string> directories)
+    {
+        List<List<string>> drives = [];
+        foreach (string directory in directories)
+        {
+            List<List<string>> same = drives.FindAll(drive => drive.Exists(other => ShareDrive(mounts, other, directory)));
+            drives = [.. drives.Except(same), [.. same.SelectMany(drive => drive), directory]];
+        }
+
+        return drives;
+    }
+}
+
+/// <summary>The <c>_predastore</c> directories of a host.</summary>
+/// <param name="All">The home first, and without removed disks.</param>
+/// <param name="Usable">Those that are mounted, and belong to this store.</param>
+/// <param name="Data">Those of them with a disk that stays.</param>
+internal sealed record KeyPlaces(IReadOnlyList<string> All, IReadOnlyList<string> Usable, IReadOnlyList<string> Data)
+{
+    /// <summary>True if the host has a disk that is in none of them.</summary>
+    public bool LacksDisk { get; init; }
+
+    public bool IsComplete => Usable.Count == All.Count && !LacksDisk;
+}
