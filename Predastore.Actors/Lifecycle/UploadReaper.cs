@@ -48,7 +48,9 @@ internal static class UploadReaper
                     {
                         AbortUpload = new AbortUpload
                         {
-                            Bucket = bucket.Bucket.Name, BucketId = upload.BucketId, Key = upload.Key,
+                            Bucket = bucket.Bucket.Name,
+                            BucketId = upload.BucketId,
+                            Key = upload.Key,
                             UploadId = upload.UploadId,
                         },
                     },

@@ -6,8 +6,8 @@ namespace Predastore.Host.Files;
 
 /// <summary>
 /// Reads and writes files with keys. A host that has split its <see cref="HostKey"/> stores the file NAME encrypted, as
-/// <c>NAME.locked</c>, and all other code still calls it NAME. A plain file NAME is the operator's, and counts instead until it has
-/// been encrypted. Thread-safe.
+/// <c>NAME.locked</c>, and all other code still calls it NAME. A plain file NAME is the operator's, and counts instead until
+/// it has been encrypted. Thread-safe.
 /// </summary>
 internal static class KeyFiles
 {
@@ -19,7 +19,7 @@ internal static class KeyFiles
     // One for each directory, because a drive may hang.
     private static readonly ConcurrentDictionary<string, Lock> Editing = [];
 
-    /// <summary>Combines the shares of a host. It looks at no other data directories, which may be those of an original.</summary>
+    /// <summary>Combines the shares of a host. Other data directories may be those of an original, and do not count.</summary>
     /// <param name="directories">Each <c>_predastore</c> of the command line.</param>
     public static void Open(IReadOnlyList<string> directories)
     {
@@ -36,7 +36,7 @@ internal static class KeyFiles
             Opened[Path.GetFullPath(directory)] = keys;
     }
 
-    /// <summary>The host keys of a directory. If it was not opened, they come from the directories that its share names.</summary>
+    /// <summary>The host keys of a directory. If it was not opened, its share says where the others are.</summary>
     public static HostKey[] KeysOf(string directory)
     {
         if (Opened.TryGetValue(Path.GetFullPath(directory), out HostKey[]? opened))
@@ -49,7 +49,8 @@ internal static class KeyFiles
     }
 
     /// <summary>The file that holds the content, whether it can be decrypted or not.</summary>
-    public static string PathOf(string file) => !Path.Exists(file) && File.Exists(file + LockedSuffix) ? file + LockedSuffix : file;
+    public static string PathOf(string file)
+        => !Path.Exists(file) && File.Exists(file + LockedSuffix) ? file + LockedSuffix : file;
 
     /// <summary>False also for a file that cannot be decrypted.</summary>
     public static bool Exists(string file) => Path.Exists(file) || ReadLocked(file) is not null;
@@ -105,7 +106,7 @@ internal static class KeyFiles
         DeleteDurably(file);
     }
 
-    /// <summary>Stores a file under a host key, or plain for null. It keeps its time, so that this does not look like an edit.</summary>
+    /// <summary>Stores a file under a host key, or plain for null. It keeps its time, so this looks like no edit.</summary>
     public static void Convert(string file, HostKey? key)
     {
         lock (LockOf(file))

@@ -117,7 +117,10 @@ internal sealed class Revocation
         {
             command.Audit = new AuditRow
             {
-                Who = call.Caller.Name, From = call.Caller.From, RequestId = call.Caller.RequestId, Action = call.Action,
+                Who = call.Caller.Name,
+                From = call.Caller.From,
+                RequestId = call.Caller.RequestId,
+                Action = call.Action,
                 Target = $"{name}, closed with {scope.Revoked[^1].Name}",
             };
             CommandResult result = await call.Gate.Store.ExecuteAsync(command, call.Cancel);

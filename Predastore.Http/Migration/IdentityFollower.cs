@@ -155,7 +155,8 @@ internal sealed class IdentityFollower(Gate gate, string account, ImportOrigin o
         if (!origin.Owns(record))
         {
             return ResultOf(row, ImportOutcome.Differs, "The source does not have it, but it may have come from another store.")
-                with { IsDisputed = !row.Inactive };
+                with
+            { IsDisputed = !row.Inactive };
         }
 
         // The source's users have just lost it, so those that are left got it from an administrator of this store.

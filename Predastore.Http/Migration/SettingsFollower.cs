@@ -115,7 +115,8 @@ internal sealed class SettingsFollower(Gate gate, SourceBucket source)
             if (!source.Unread.Contains(name))
                 basis.Dispute(name);
             return ImportResult.Of(source.Item, ImportOutcome.Differs, $"Its setting {name} {problem}.")
-                with { IsDisputed = true };
+                with
+            { IsDisputed = true };
         }
     }
 

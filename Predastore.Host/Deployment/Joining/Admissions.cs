@@ -60,7 +60,8 @@ internal sealed class Admissions(LocalMember member, RootKey root, TimeProvider 
         if (user == Scram.RootUser && !isKnown && member.Input.HasData)
             throw new StartupException(
                 $"this host was wiped during the formation; set {PeerContacts.SecretVariable} on all hosts");
-        return Welcome(new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant, maySplitKey: true);
+        return Welcome(
+            new MemberState(founder.Node, member.Definition) { ReplacesDisks = !isKnown }, applicant, maySplitKey: true);
     }
 
     private async Task<PeerResponse> AdmitLaterAsync(

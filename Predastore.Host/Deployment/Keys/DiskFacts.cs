@@ -16,7 +16,8 @@ internal sealed record DiskFacts(Tolerance Tolerance, bool MayBegin)
     public IReadOnlyList<uint> Removed { get; init; } = [];
 
     /// <summary>Equal for equal facts.</summary>
-    public string Digest => $"{Tolerance} {MayBegin} {string.Join(',', Own)} {string.Join(',', Draining)} {string.Join(',', Removed)}";
+    public string Digest
+        => $"{Tolerance} {MayBegin} {string.Join(',', Own)} {string.Join(',', Draining)} {string.Join(',', Removed)}";
 
     /// <param name="cluster">The view of a running node.</param>
     /// <param name="node">That node.</param>

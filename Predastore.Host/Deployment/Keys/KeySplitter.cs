@@ -31,7 +31,7 @@ internal sealed class KeySplitter(string? stateDirectory)
         Update(new(all, all, [.. data.Select(StorePaths.OwnOf)]), tolerance, mayBegin: true);
     }
 
-    /// <summary>Brings the shares and the files in line with the drives. A failing drive leaves the rest to the next call.</summary>
+    /// <summary>Brings shares and files in line with the drives. After an error, the next call does the rest.</summary>
     /// <param name="places">The directories.</param>
     /// <param name="tolerance">Of the store.</param>
     /// <param name="mayBegin">True if a host whose key files are plain may encrypt them.</param>
@@ -147,8 +147,8 @@ internal sealed class KeySplitter(string? stateDirectory)
                 KeyShare? newest = Newest(own);
                 IEnumerable<KeyShare> older = found[own]?.Shares.Where(share => share != newest) ?? [];
                 next[own] = new ShareFile(
-                    [.. older, key.ShareOf(generation, newest?.X ?? x)], own, [.. places.All.Where(other => other != own)], onHost,
-                    places.IsComplete);
+                    [.. older, key.ShareOf(generation, newest?.X ?? x)], own, [.. places.All.Where(other => other != own)],
+                    onHost, places.IsComplete);
             }
         }
 

@@ -18,7 +18,7 @@ internal enum KeySplit
     DrivesAndHost,
 }
 
-/// <summary>Decides whether a host can split its key, so that two shares are left after every loss that parity covers. Pure.</summary>
+/// <summary>Decides where the shares must be, so that two are left after every loss that parity covers. Pure.</summary>
 internal static class SplitRules
 {
     /// <summary>A host with fewer data drives does not begin to split its key.</summary>

@@ -25,9 +25,10 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
                 ? $"{ThisProgram.Name} root-secret {ShellText.Word(folders[0])}"
                 : null,
         };
+        string kept = showsKey && mayShowSecrets ? $", kept in {KeyFiles.PathOf(root.Source)}" : "";
         string key = !node.Of(NodeSetting.RootAccess)
             ? $"switched off by {node.Settings.SourceOf(NodeSetting.RootAccess)!.Source}"
-            : showsKey ? $"{root.Id}, secret {secret.ForReader}{(mayShowSecrets ? $", kept in {KeyFiles.PathOf(root.Source)}" : "")}"
+            : showsKey ? $"{root.Id}, secret {secret.ForReader}{kept}"
             : $"{(hidesKey ? "" : root.Id + ", ")}from {root.Source}";
         output.WriteLine(
             $"""

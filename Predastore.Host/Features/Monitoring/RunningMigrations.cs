@@ -43,7 +43,8 @@ internal static class RunningMigrations
             {
                 yield return ProblemKinds.MigrationPaused.Of(
                     $"changed source {remote}", $"The source {remote} has changed or lost its data, so the migration of "
-                        + $"{Plural.Count(paused, "bucket")} is paused: run '{command}'.") with { Command = command };
+                        + $"{Plural.Count(paused, "bucket")} is paused: run '{command}'.") with
+                { Command = command };
             }
 
             string? message = moves.Exists(move => move is { IsSourceUnusable: true, IsPaused: false })

@@ -12,7 +12,12 @@ public sealed class CreatorSpecs : BenchSpecs
         const string Ann = "AIDAANN/ann-key";
         var key = new IdentityRow
         {
-            Kind = IdentityType.IdentityKey, Id = "key", Folded = "key", Creators = { Ann }, Inactive = true, DisabledWith = Ann,
+            Kind = IdentityType.IdentityKey,
+            Id = "key",
+            Folded = "key",
+            Creators = { Ann },
+            Inactive = true,
+            DisabledWith = Ann,
         };
         Command[] commands =
         [

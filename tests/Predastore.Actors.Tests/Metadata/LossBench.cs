@@ -19,7 +19,8 @@ public abstract class LossBench : RestoreBench
     {
         Position position = Bench.Get(bucket.Name, from).Version.Position;
         var source = new CopySource { BucketId = bucket.Id, Key = from, Position = position };
-        return Run(new() { PutVersion = new() { Bucket = bucket.Name, Version = new() { Key = to }, Source = source } }, expected);
+        return Run(
+            new() { PutVersion = new() { Bucket = bucket.Name, Version = new() { Key = to }, Source = source } }, expected);
     }
 
     // Returns the data of its two parts.

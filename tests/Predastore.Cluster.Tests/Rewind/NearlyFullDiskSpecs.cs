@@ -53,12 +53,16 @@ public sealed class NearlyFullDiskSpecs(ITestOutputHelper output)
             {
                 var url = new Uri(await s3.GetPreSignedURLAsync(new()
                 {
-                    BucketName = Kept, Key = "aborted", Verb = HttpVerb.PUT, Protocol = Protocol.HTTP,
+                    BucketName = Kept,
+                    Key = "aborted",
+                    Verb = HttpVerb.PUT,
+                    Protocol = Protocol.HTTP,
                     Expires = DateTime.UtcNow.AddHours(1),
                 }));
                 using var limit = new CancellationTokenSource(OneServer.Limit);
                 await client.ConnectAsync(url.Host, url.Port, limit.Token);
-                string head = $"PUT {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\nContent-Length: {150 * Mebibyte}\r\n\r\n";
+                string head = $"PUT {url.PathAndQuery} HTTP/1.1\r\nHost: {url.Authority}\r\n"
+                    + $"Content-Length: {150 * Mebibyte}\r\n\r\n";
                 await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), limit.Token);
 
                 // More than all buffers hold, so the write ends only after the disk has taken the shard.

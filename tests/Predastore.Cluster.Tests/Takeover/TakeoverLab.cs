@@ -179,7 +179,7 @@ internal sealed class TakeoverLab : IDisposable
     /// <param name="below">The data directory within the first drive.</param>
     public async Task ConfirmKeyAsync(string below = "")
     {
-        File.Copy(Drives[1, Path.Join(below, MinioDrives.Store, "master.key")], Hosts.PathOf("saved.key"), overwrite: true);
+        await AdminAsync($"master-key export --out {Hosts.PathOf("saved.key")} --data-dir {Drives[1, below]}");
         await AdminAsync($"master-key confirm-saved --file {Hosts.PathOf("saved.key")}");
     }
 

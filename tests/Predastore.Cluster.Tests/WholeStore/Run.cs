@@ -162,7 +162,7 @@ internal sealed class Run
                     : null);
             await gateway.AdminAsync("public-access set --acls honour");
             await gateway.CommandAsync(
-                "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway.Site));
+                "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway));
         }));
         await BucketSteps.CreateScratchAsync(this, Racers.Bucket);
         await Gateway.MustAsync(Health.ProbeUpload("probe"));

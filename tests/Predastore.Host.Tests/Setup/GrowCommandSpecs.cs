@@ -108,7 +108,7 @@ public sealed class GrowCommandSpecs : CommandSpecs
     public async Task Code_with_less_parity_should_be_named()
     {
         await RunAsync("setup --host a --disk /d1 /d2 /d3 /d4");
-        await RunAsync("grow --host b c");
+        await RunAsync("grow --host b c --disk /d1");
         Assert.Contains("--shards 2+1 --allow-reduced-redundancy", Said);
     }
 

@@ -23,7 +23,10 @@ internal static class StartFacts
     private static readonly string[] Guide = ["node", "S3", "Console", "Root", "Region", "Data", "Master"];
 
     private static readonly string[] Unrecorded =
-        ["System", "SettingLevels", "Disk", "Meters", "FileDigest", "Repair", "Hub", "Trust", "Overrides", "Accounts", "Address"];
+    [
+        "System", "SettingLevels", "Disk", "Meters", "FileDigest", "Repair", "Hub", "Trust", "Overrides", "Accounts", "Address",
+        "ReadLockedKeys",
+    ];
 
     public static IEnumerable<string> Of(FakeNode[] nodes, string[] output) =>
         from fact in nodes.Index().SelectMany(node => Of(node.Item).Select(

@@ -61,7 +61,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
         if (!world.Rows.GuardsLostData)
             return;
         _withLoss.UnionWith(world.Model.KeysOf(job.BucketId)
-            .Where(key => key.Between(job.Index, world.Index).Any(version => world.Rows.IsLost(version.Row))).Select(key => key.Key));
+            .Where(key => key.Between(job.Index, world.Index).Any(version => world.Rows.IsLost(version.Row)))
+            .Select(key => key.Key));
     }
 
     private void NoteChange(KeyTimeline key, ulong index)
@@ -99,7 +100,7 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             !added.Any(version => world.Rows.IsLost(version.Row)
                 && version.Row.ContentId != key.ObjectAt(world.Index - 1)?.Row.ContentId),
             $"{Name} has brought back lost data as {key}");
-        Check(key.Live.DistinctBy(version => version.Lineage).Count() == key.Live.Length, $"{Name} has doubled a version of {key}");
+        Check(key.Live.CountBy(version => version.Lineage).All(one => one.Value == 1), $"{Name} has doubled a version of {key}");
         if (added.Any(version => version.Lineage != version.Order))
             world.Reached.Add("null version renamed");
 
@@ -201,7 +202,8 @@ internal sealed class RestoreChecker(RewindWorld world, RestoreRow job)
             && key.ObjectAt(index) is null && key.ObjectAt(index - 1) is not null);
         // A version from before the deletion may be current again.
         if (deletion == 0 || key.ObjectAt(deletion - 1) is not { End: not PastCause.Renamed } deleted
-            || deleted.Row.Etag == now.Row.Etag || key.Between(job.Index, deletion).Any(version => version.Lineage == now.Lineage))
+            || deleted.Row.Etag == now.Row.Etag
+            || key.Between(job.Index, deletion).Any(version => version.Lineage == now.Lineage))
             return;
         Check(isNamed, $"{Name} does not name the recreated {key}");
         world.Reached.Add("recreated key named");

@@ -8,7 +8,9 @@
 {{- else if eq $nodes 1 -}}
 {}
 {{- else if .Values.clusterFile }}
-{{- $shards := .Values.shards | default (eq $nodes 3 | ternary "2+1" (le $nodes 10 | ternary (printf "%d+2" (sub $nodes 2)) "8+3")) }}
+{{- $ofThree := ge (int .Values.disks) 2 | ternary "4+2" "2+1" }}
+{{- $ofMore := le $nodes 10 | ternary (printf "%d+2" (sub $nodes 2)) "8+3" }}
+{{- $shards := .Values.shards | default (eq $nodes 3 | ternary $ofThree $ofMore) }}
 {{- toJson (dict "shards" $shards "replicas" (le $nodes 4 | ternary 3 5) "region" .Values.region) }}
 {{- else }}
 {{- toJson (dict "region" .Values.region) }}

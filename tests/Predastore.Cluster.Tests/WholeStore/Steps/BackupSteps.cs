@@ -19,11 +19,14 @@ internal static class BackupSteps
         },
     ];
 
-    /// <summary>Returns a new copy of the site's master key.</summary>
-    public static async Task<string> SaveKeyAsync(Run run, Site site)
+    /// <summary>Returns a new copy of a site's master key. The last release has no export, and never splits the key.</summary>
+    public static async Task<string> SaveKeyAsync(Run run, Gateway gateway)
     {
         string copy = run.Machines.Hosts.PathOf($"{Guid.NewGuid():N}.key");
-        await run.Machines.ShellAsync($"cp -p {site.Directories(site.Hosts[0])[0]}/_predastore/master.key {copy}");
+        string directory = gateway.Site.Directories(gateway.Site.Hosts[0])[0], plain = $"{directory}/_predastore/master.key";
+        await run.Machines.ShellAsync($"test ! -e {plain} || cp -p {plain} {copy}");
+        if (!File.Exists(copy))
+            await gateway.CommandAsync("admin", "master-key", "export", "--out", copy, "--data-dir", directory);
         return copy;
     }
 
@@ -31,7 +34,7 @@ internal static class BackupSteps
     public static async Task<string[]> KeyFlagsAsync(Run run)
         => (bool?)(await run.Gateway.ReadAdminAsync("master-key/list"))["hasPassphrase"] == true
             ? ["--passphrase-file", PassphraseFile(run)]
-            : ["--encryption-key-file", await SaveKeyAsync(run, run.Site)];
+            : ["--encryption-key-file", await SaveKeyAsync(run, run.Gateway)];
 
     public static async Task<bool> BackUpAsync(Run run)
     {

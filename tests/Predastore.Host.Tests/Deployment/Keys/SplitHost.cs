@@ -57,8 +57,8 @@ internal sealed class SplitHost(int drives, int parity) : IDisposable
         _keys.Maintain(_cluster, "us-east-1", MemberKeys.IdsIn(Convert.FromHexString(Secrets.Master)).ToHashSet(), true, disks);
     }
 
-    public void Format(uint disk)
-        => new FileDisk().Format(StorePaths.DiskOf(_temp[$"d{disk}"]), new(_cluster, IdentityKind.Storage, disk, Guid.NewGuid(), 0, 1));
+    public void Format(uint disk) => new FileDisk().Format(
+        StorePaths.DiskOf(_temp[$"d{disk}"]), new(_cluster, IdentityKind.Storage, disk, Guid.NewGuid(), 0, 1));
 
     /// <summary>Leaves an empty directory, and returns the place to which the content has gone.</summary>
     public string Pull(uint disk)

@@ -39,7 +39,8 @@ public sealed class SplitKeySpecs
     {
         using SplitHost host = new SplitHost(drives: 3, parity: 2).Create();
 
-        Assert.All(host.Disks, disk => Assert.Equal(host.Secrets.Master, Convert.ToHexString(File.ReadAllBytes(host.Master(disk)))));
+        Assert.All(
+            host.Disks, disk => Assert.Equal(host.Secrets.Master, Convert.ToHexString(File.ReadAllBytes(host.Master(disk)))));
     }
 
     [Fact]
