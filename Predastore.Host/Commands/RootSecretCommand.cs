@@ -20,7 +20,8 @@ internal static class RootSecretCommand
             if (!keys.HasRoot)
             {
                 throw new StartupException($"{named} has no generated root key that this user can read; name a data directory of "
-                    + $"a server that runs without {RootKey.Password}, and run the command as the owner of that directory");
+                    + $"a server that runs without {RootKey.Password}, and run the command as the owner of that directory. "
+                    + "If the directories have moved, start the server once");
             }
 
             context.Out.WriteLine(keys.Root().Secret);

@@ -26,7 +26,11 @@ internal static class KeyFiles
         ShareFile[] files = [.. directories.Select(ShareFile.ReadIn).OfType<ShareFile>()];
         IEnumerable<ShareFile?> onHost = files.Select(file => file.OnHost).OfType<string>().Distinct().Select(ShareFile.ReadIn);
         KeyShare[] shares = [.. files.Concat(onHost).SelectMany(file => file?.Shares ?? [])];
-        Use(directories, [.. HostKey.Combine(shares).OrderByDescending(key => shares.Count(share => share.Key == key.Id))]);
+
+        // After an interrupted change of the key, the newer one counts if all drives have it.
+        Use(directories, [.. HostKey.Combine(shares).OrderByDescending(key => (
+            files.Count(file => file.Shares.Any(share => share.Key == key.Id)),
+            files.Count(file => file.Shares.LastOrDefault()?.Key == key.Id)))]);
     }
 
     /// <summary>From now on, the files of these directories are written under the first key, or plain if there is none.</summary>

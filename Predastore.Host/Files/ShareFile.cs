@@ -10,7 +10,9 @@ namespace Predastore.Host.Files;
 /// <param name="Others">The other directories of the host, for commands that name only one.</param>
 /// <param name="OnHost">The directory with a further share, outside the data drives; null for none.</param>
 /// <param name="WasComplete">False if a drive was missing. It may never come back, and still has its share.</param>
-internal sealed record ShareFile(KeyShare[] Shares, string Directory, string[] Others, string? OnHost, bool WasComplete)
+/// <param name="MasterKeys">The IDs of the master keys that were in use when the host key was made; empty if unknown.</param>
+internal sealed record ShareFile(
+    KeyShare[] Shares, string Directory, string[] Others, string? OnHost, bool WasComplete, string MasterKeys)
 {
     public const string Name = "key.share";
 

@@ -4,6 +4,8 @@ using Predastore.Actors.Metadata.Recovery;
 using Predastore.Actors.Raft;
 using Predastore.Actors.Raft.Core;
 using Predastore.Host.Config;
+using Predastore.Host.Deployment.Directories;
+using Predastore.Host.Deployment.Keys;
 using Predastore.Host.Features.Backups;
 using Predastore.Host.Files;
 using Predastore.Host.Setup;
@@ -98,6 +100,22 @@ internal sealed class Restorer(CommandContext context, bool accepted)
             + "source, and must be fetched from it. If 's3d admin migrate reclaim' has run since this backup, the source no "
             + "longer has them: use newer metadata.");
 
+    // New directories get their shares first, so that no drive ever has the key in plain.
+    private void InstallKey(RestoreTarget target, BackupRows rows)
+    {
+        if (target.Cluster is { } cluster && rows.FeatureLevel() >= Feature.SplitKeys)
+        {
+            string[] data = [.. target.Disks.Values.Select(DirectoryOf)];
+            new KeySplitter(new HostState(context.Environment).Directory).Begin(
+                data.Prepend(DirectoryOf(target.KeyFile!)).Distinct(), data,
+                new(cluster.Rs.Parity, cluster.Storages.CountBy(disk => disk.Node).Count()));
+        }
+
+        SavedKeyFiles.Install(target.KeyFile!, target.SavedKeys);
+
+        static string DirectoryOf(string entry) => Path.GetDirectoryName(Path.GetDirectoryName(entry))!;
+    }
+
     private async Task<ExitCode> RestoreAsync(
         RestoreTarget target, RestoreInput input, SnapshotFile snapshot, CancellationToken cancel)
     {
@@ -136,7 +154,7 @@ internal sealed class Restorer(CommandContext context, bool accepted)
                 target.Node == input.Founder ? Seed : null, context.Time.GetUtcNow(), report.PrintSetAside,
                 () => target.Finish(rows, input.IsCurrent, voter, context.Time.GetUtcNow()));
             if (installsKey)
-                SavedKeyFiles.Install(target.KeyFile!, target.SavedKeys);
+                InstallKey(target, rows);
         }
         catch (Exception error) when (error is IOException or InvalidDataException or StoreException or StartupException)
         {

@@ -40,7 +40,8 @@ internal sealed class HostProofOptions
     public byte[][] Read(ParseResult result, CommandContext context, string? copy = null)
     {
         string[] files = FilesOf(result, context);
-        if (copy is not null && files.Where(File.Exists).Select(Path.GetFullPath).Contains(Path.GetFullPath(copy)))
+        if (copy is not null
+            && files.Where(Files.KeyFiles.Exists).Select(Path.GetFullPath).Contains(Path.GetFullPath(copy)))
             throw new StartupException($"{copy} is the key file itself; save the copy to a new file", ExitCode.Usage);
         return RawKeys.Split(MemberKeys.Read(files)) is [_, ..] keys ? keys : throw new StartupException(
             files is [var first, ..]

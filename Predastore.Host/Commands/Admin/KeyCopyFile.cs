@@ -1,3 +1,4 @@
+using Predastore.Host.Files;
 using Predastore.Host.Status;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.SharedSettings;
@@ -30,7 +31,7 @@ internal sealed record KeyCopyFile(string Path, string[] Originals)
         if (mounts.TypeOf(Path) is null or "tmpfs" or "ramfs" or "devtmpfs" or "overlay")
             return "on a file system that may not outlast a restart";
         string? shared = DataDrives.Below(Path, status.Storages.Select(disk => (disk.Path, disk.FileSystem)))
-            ?? Array.Find(Originals, key => File.Exists(key) && mounts.ShareDrive(Path, key));
+            ?? Array.Find(Originals, key => File.Exists(KeyFiles.PathOf(key)) && mounts.ShareDrive(Path, key));
         return shared is null ? null : $"on the same drive as {shared}";
     }
 }

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Predastore.Host.Deployment.Directories;
 using Predastore.Host.Files;
 using Predastore.Shards.Disk;
@@ -13,6 +15,9 @@ namespace Predastore.Host.Deployment.Keys;
 internal sealed class KeySplitter(string? stateDirectory)
 {
     public Func<MountTable> ReadMounts { get; init; } = MountTable.Read;
+
+    /// <summary>The directory of the share outside the data drives, as of the last update; null for none.</summary>
+    public string? OnHost { get; private set; }
 
     /// <summary>Deletes all keys from the <c>_predastore</c> of a removed disk.</summary>
     public static void Erase(string own)
@@ -35,42 +40,51 @@ internal sealed class KeySplitter(string? stateDirectory)
     /// <param name="places">The directories.</param>
     /// <param name="tolerance">Of the store.</param>
     /// <param name="mayBegin">True if a host whose key files are plain may encrypt them.</param>
-    public void Update(KeyPlaces places, Tolerance tolerance, bool mayBegin)
+    /// <param name="masterKeys">The IDs of the master keys in use; empty if unknown. With others, the host key changes too.</param>
+    public void Update(KeyPlaces places, Tolerance tolerance, bool mayBegin, string masterKeys = "")
     {
         HostKey[] keys = KeyFiles.KeysOf(places.All[0]);
         if (keys is [] && !(mayBegin && places.IsComplete && places.Data.Count >= SplitRules.DrivesMin))
             return;
 
+        // The files of a copy name the share of the original, which is not ours to change.
+        Dictionary<string, ShareFile?> found = places.Usable.ToDictionary(own => own, ShareFile.ReadIn);
+        ShareFile[] inPlace = [.. found.Where(one => one.Value?.Directory == one.Key).Select(one => one.Value!)];
+        string? former = inPlace.Select(file => file.OnHost).FirstOrDefault(path => path is not null);
         MountTable mounts = ReadMounts();
+        string? state = new[] { former is not null && ShareFile.ReadIn(former) is not null ? former : null, StatePlace(places) }
+            .FirstOrDefault(path => path is not null && mounts.TypeOf(path) is not (null or "tmpfs" or "ramfs" or "overlay")
+                && !places.Data.Any(own => ShareDrive(mounts, own, path)));
         int[] disks = [.. Drives(mounts, places.Data).Select(drive => drive.Count)];
-        bool hasStateDrive = stateDirectory is not null
-            && mounts.TypeOf(stateDirectory) is not (null or "tmpfs" or "ramfs" or "overlay")
-            && !places.Usable.Any(own => ShareDrive(mounts, own, stateDirectory));
-        KeySplit split = SplitRules.For(disks, tolerance, hasStateDrive);
+        KeySplit split = SplitRules.For(disks, tolerance, hasStateDrive: state is not null);
         if (keys is [] && (split == KeySplit.None || disks.Length < SplitRules.DrivesMin))
             return;
-        if (split == KeySplit.None && places.IsComplete)
+        if (split == KeySplit.None && places is { IsComplete: true, IsHomeLeaving: false })
         {
-            Join(places);
+            Join(places, former);
             return;
         }
 
-        HostKey key = keys is [var current, ..] ? current : HostKey.Generate();
-        Dictionary<string, ShareFile?> found = places.Usable.ToDictionary(own => own, ShareFile.ReadIn);
-        string? former = found.Values.Select(file => file?.OnHost).FirstOrDefault(path => path is not null);
-        string? onHost = !places.IsComplete ? former
-            : split == KeySplit.DrivesAndHost ? Path.Combine(stateDirectory!, $"key-{key.Id:N}")
-            : null;
-        if (onHost is not null)
-            found[onHost] = ShareFile.ReadIn(onHost);
-        Dictionary<string, ShareFile> next = Plan(key, places, found, Drives(mounts, found.Keys), onHost);
+        OnHost = !places.IsComplete ? former : split == KeySplit.DrivesAndHost ? state : null;
+        if (OnHost is not null)
+            found[OnHost] = ShareFile.ReadIn(OnHost);
+
+        // Whoever has had two drives knows the host key, and must not open a later master key with one.
+        string covered = found.Values.Select(file => file?.MasterKeys).FirstOrDefault(ids => ids?.Length > 0) ?? masterKeys;
+        bool isRotated = masterKeys.Length > 0 && covered != masterKeys && places.IsComplete
+            && found.Values.All(file => file is not { Shares.Length: > 1 });
+        bool isNewKey = keys is [] || isRotated;
+        HostKey key = isNewKey ? HostKey.Generate() : keys[0];
+        Dictionary<string, ShareFile> next = Plan(key, places, found, Drives(mounts, found.Keys), OnHost, covered);
         bool isShared = TryEach(next.Values, file => file.Write());
-        if (keys is [] && !isShared)
+        if (isNewKey && !isShared)
             return;
-        KeyFiles.Use(places.All, keys is [] ? [key] : keys);
+        KeyFiles.Use(places.All, [.. keys.Prepend(key).Distinct()]);
         if (!TryEach(places.Usable.SelectMany(SecretsIn), file => KeyFiles.Convert(file, key)) || !isShared || !places.IsComplete)
             return;
-        if (TryEach(next.Values, file => (file with { Shares = file.Shares[^1..] }).Write()) && former != onHost)
+        covered = isNewKey ? masterKeys : covered;
+        if (TryEach(next.Values, file => (file with { Shares = file.Shares[^1..], MasterKeys = covered }).Write())
+            && former != OnHost)
             DeleteOnHost(former);
     }
 
@@ -78,24 +92,25 @@ internal sealed class KeySplitter(string? stateDirectory)
     private static string[] SecretsIn(string own)
     {
         string[] files = [];
+        string beingWritten = $".{Environment.ProcessId}.tmp";
         StoreFiles.Try(() => files = [.. new[] { StoreKeys.MasterName, StoreKeys.RootName }
             .SelectMany(name => Directory.GetFiles(own, $"{name}*"))
-            .Where(file => !StoreFiles.IsLink(file) && !file.EndsWith(".tmp", StringComparison.Ordinal))
+            .Where(file => !StoreFiles.IsLink(file) && !file.EndsWith(beingWritten, StringComparison.Ordinal))
             .Select(file => Path.GetExtension(file) == KeyFiles.LockedSuffix ? Path.ChangeExtension(file, null) : file)
             .Distinct().Where(file => !StoreFiles.IsLink(file))]);
         return files;
     }
 
-    private static void Join(KeyPlaces places)
+    private static void Join(KeyPlaces places, string? onHost)
     {
         // A disk that is being drained must not get the plain key.
         string[] staying = [.. places.Data.Prepend(places.All[0]).Distinct()];
         if (!TryEach(staying.SelectMany(SecretsIn), file => KeyFiles.Convert(file, key: null)))
             return;
         KeyFiles.Use(places.All, []);
+        DeleteOnHost(onHost);
         TryEach(places.Usable, own =>
         {
-            DeleteOnHost(ShareFile.ReadIn(own)?.OnHost);
             KeyFiles.Delete(ShareFile.PathIn(own));
             if (!staying.Contains(own))
                 Erase(own);
@@ -126,7 +141,8 @@ internal sealed class KeySplitter(string? stateDirectory)
 
     // Each file keeps its older shares, and ends with one of the newest generation.
     private static Dictionary<string, ShareFile> Plan(
-        HostKey key, KeyPlaces places, Dictionary<string, ShareFile?> found, List<List<string>> drives, string? onHost)
+        HostKey key, KeyPlaces places, Dictionary<string, ShareFile?> found, List<List<string>> drives, string? onHost,
+        string masterKeys)
     {
         long generation = found.Values.SelectMany(file => file?.Shares ?? []).Where(share => share.Key == key.Id)
             .Select(share => share.Generation).DefaultIfEmpty().Max();
@@ -148,7 +164,7 @@ internal sealed class KeySplitter(string? stateDirectory)
                 IEnumerable<KeyShare> older = found[own]?.Shares.Where(share => share != newest) ?? [];
                 next[own] = new ShareFile(
                     [.. older, key.ShareOf(generation, newest?.X ?? x)], own, [.. places.All.Where(other => other != own)],
-                    onHost, places.IsComplete);
+                    onHost, places.IsComplete, masterKeys);
             }
         }
 
@@ -173,6 +189,11 @@ internal sealed class KeySplitter(string? stateDirectory)
 
         return drives;
     }
+
+    // Each set of directories has a place of its own, so a copy of the store never takes that of the original.
+    private string? StatePlace(KeyPlaces places) => stateDirectory is null ? null : Path.Combine(
+        stateDirectory,
+        $"key-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', places.All.Order()))), 0, 8)}");
 }
 
 /// <summary>The <c>_predastore</c> directories of a host.</summary>
@@ -183,6 +204,9 @@ internal sealed record KeyPlaces(IReadOnlyList<string> All, IReadOnlyList<string
 {
     /// <summary>True if the host has a disk that is in none of them.</summary>
     public bool LacksDisk { get; init; }
+
+    /// <summary>True if the disk of the home is being drained, or is removed. The node reads its keys until it restarts.</summary>
+    public bool IsHomeLeaving { get; init; }
 
     public bool IsComplete => Usable.Count == All.Count && !LacksDisk;
 }

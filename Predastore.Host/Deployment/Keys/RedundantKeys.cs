@@ -70,7 +70,12 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         if (root is null && (keys.HasRoot || note is not null))
         {
             if (!isNew && !keys.HasRoot)
-                warnings.Add($"{RootKey.User} is no longer set, so a new root key replaces the old one");
+            {
+                warnings.Add((KeyFiles.PathOf(RootIn(Home)) == RootIn(Home)
+                    ? $"{RootKey.User} is no longer set"
+                    : "the generated root key needs two drives") + ", so a new root key replaces the old one");
+            }
+
             root = keys.Root();
         }
 
@@ -118,7 +123,8 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     /// <summary>One round of the job: fills new disks, copies added keys, and spares what the metadata has confirmed.</summary>
     public void Maintain(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares, DiskFacts? disks = null)
         => _upkeep.Run(
-            (cluster, region, string.Join(' ', needed.Order()), writesSpares, disks?.Digest),
+            (cluster, region, string.Join(' ', needed.Order()), writesSpares, disks?.Digest,
+                Splitter?.OnHost is { } onHost ? FileStamp.Of(ShareFile.PathIn(onHost)) : null),
             () => Update(cluster, region, needed, writesSpares, disks));
 
     private void Update(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares, DiskFacts? disks)
@@ -151,11 +157,14 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         var places = new KeyPlaces([.. directories.Except(removed)], accepted, data)
         {
             LacksDisk = disks.Own.Except(ids.Values.OfType<uint>()).Any(),
+            IsHomeLeaving = ids[Home] is not null && !disks.Stays(ids[Home]),
         };
-        Splitter?.Update(places, disks.Tolerance, disks.MayBegin && HoldsKey);
+        Splitter?.Update(places, disks.Tolerance, disks.MayBegin && HoldsKey, string.Join(' ', needed.Order()));
 
-        // The drive may go back to its vendor. But it keeps its keys while the files of the node lack one.
-        bool isSafe = needed.Count > 0 && !StoreFiles.HasFailed
+        // The drive may go back to its vendor. But it keeps its keys while the node could not start without them.
+        IEnumerable<KeyShare> shares =
+            accepted.Append(Splitter?.OnHost).OfType<string>().SelectMany(own => ShareFile.ReadIn(own)?.Shares ?? []);
+        bool isSafe = removed.Length > 0 && needed.Count > 0 && (KeyFiles.KeysOf(Home) is [] || HostKey.Combine(shares) is not [])
             && needed.IsSubsetOf(KeysOf(named.Append(MasterIn(Home)), StoreFiles.Read).Select(IdOf));
         Each(removed.Where(own => isSafe && ids[own] is not null), own =>
         {

@@ -199,7 +199,10 @@ internal sealed class ServerStart(
         found = found.WithoutForeign(owners.Length < 2
             ? null
             : await address.FindNamedAsync(cancel) ?? await address.FindTowardsAsync(flags.Contacts, cancel));
-        KeyFiles.Open([.. found.All.Where(one => one.Works).Select(one => StorePaths.OwnOf(one.Path))]);
+
+        // A drive that has become read-only still has its share.
+        KeyFiles.Open(
+            [.. found.All.Where(one => one is { Hangs: false, Refusal: null }).Select(one => StorePaths.OwnOf(one.Path))]);
         return found;
     }
 

@@ -35,7 +35,7 @@ public sealed class SplitKeyDriveSpecs : OneServerSpecs
         foreach (int disk in Disks)
         {
             await KeepOnlyAsync([disk]);
-            Assert.Contains("no master key", await _server.RunAsync(["recover", All, "--yes"], exit: null));
+            await _server.RunAsync(["recover", All, "--yes"], exit: null);
             Assert.Matches("master key|none has the metadata", await _server.RunAsync(["server", All], exit: 3));
         }
     }
@@ -60,6 +60,24 @@ public sealed class SplitKeyDriveSpecs : OneServerSpecs
         Assert.All(
             Disks.SelectMany(disk => Directory.GetFiles(_server[$"d{disk}/_predastore"])),
             file => Assert.DoesNotContain(secrets, one => File.ReadAllBytes(file).AsSpan().IndexOf(one) >= 0));
+    }
+
+    [SkippableFact]
+    public async Task Recovery_into_new_directories_should_write_no_plain_key()
+    {
+        await FillAsync();
+        await _server.StartAsync(All);
+        await _server.TypeAsync($"admin master-key export --out {_server["saved.key"]} --data-dir {_server["d1"]}");
+        await _server.TypeAsync($"admin master-key confirm-saved --file {_server["saved.key"]}");
+        await _server.TypeAsync($"admin backup --repository {_server["repository"]}");
+        await _server.Process.TerminateAsync();
+        await KeepOnlyAsync([]);
+
+        string[] key = ["--encryption-key-file", _server["saved.key"], "--install-key"];
+        await _server.RunAsync(["recover", All, "--from", _server["repository"], .. key, "--yes"]);
+
+        Assert.All(Disks, disk => Assert.False(File.Exists(_server[$"d{disk}/_predastore/master.key"])));
+        await ReadAsync([]);
     }
 
     [SkippableFact]

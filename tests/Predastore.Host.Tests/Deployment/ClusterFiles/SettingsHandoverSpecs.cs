@@ -88,7 +88,7 @@ public sealed class SettingsHandoverSpecs : IDisposable
         _server.Temp.Write(Record, "[s3]\n");
         await _server.RunAsync("grow --server @/d --as a --out @/c");
         Assert.Contains("last-start.toml is damaged", _server.Error);
-        await _server.StartAsync("server @/d");
+        await _server.StartAsync("--config-dir=@/none server @/d");
 
         File.Delete(_server.Temp[Record]);
         _server.Variables["S3D_CORS_ORIGINS"] = "off";

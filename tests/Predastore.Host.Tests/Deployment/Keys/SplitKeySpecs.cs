@@ -78,6 +78,7 @@ public sealed class SplitKeySpecs
         using SplitHost host = new SplitHost(drives: 4, parity: 2).Create(splits: false);
         (string, RootKey?) secrets = host.Secrets;
         Assert.All(host.Disks, disk => Assert.True(host.Reveal(host.Own(disk))));
+        File.Copy(host.Master(2), $"{host.Master(2)}.0.tmp");
 
         host.Maintain(isSaved: true);
         host.Start();
@@ -141,6 +142,57 @@ public sealed class SplitKeySpecs
 
         Assert.Equal(Convert.ToHexString([.. old, .. next]), host.Secrets.Master);
         Assert.All(host.Disks, disk => Assert.False(File.Exists(host.Master(disk))));
+    }
+
+    [Fact]
+    public void Shares_from_before_a_rotation_should_not_open_the_new_key()
+    {
+        using SplitHost host = new SplitHost(drives: 4, parity: 2).Create();
+        HostKey stolen =
+            Assert.Single(HostKey.Combine(host.Disks[..2].SelectMany(disk => ShareFile.ReadIn(host.Own(disk))!.Shares)));
+        KeyFiles.Replace(host.Master(1), [.. Convert.FromHexString(host.Secrets.Master), .. Noise.Next(MasterKey.SizeBytes)]);
+        host.Start();
+        (string, RootKey?) secrets = host.Secrets;
+
+        host.Maintain();
+        host.Start();
+
+        Assert.Equal(secrets, host.Secrets);
+        Assert.All(
+            host.Disks.SelectMany(disk => Directory.GetFiles(host.Own(disk), "*.locked")),
+            file => Assert.Null(stolen.TryDecrypt(File.ReadAllBytes(file))));
+    }
+
+    [Fact]
+    public void Home_that_is_leaving_should_get_no_plain_key()
+    {
+        using SplitHost host = new SplitHost(drives: 3, parity: 1).Create();
+
+        host.Draining = [1];
+        host.Maintain();
+
+        Assert.False(host.Reveal(host.Own(1)));
+    }
+
+    [Fact]
+    public void Copy_of_the_store_should_leave_the_state_share_of_the_original_alone()
+    {
+        using SplitHost host = new SplitHost(drives: 3, parity: 2) { StateFileSystem = "ext4" }.Create();
+        string onHost = ShareFile.PathIn(ShareFile.ReadIn(host.Own(1))!.OnHost!);
+        byte[] share = File.ReadAllBytes(onHost);
+        using var other = new TempFolder();
+        string[] copies = [.. host.Disks.Select(disk => Directory.CreateDirectory(other[$"{disk}"]).FullName)];
+        foreach (uint disk in host.Disks)
+            Array.ForEach(Directory.GetFiles(host.Own(disk)), file => File.Copy(file, other[$"{disk}/{Path.GetFileName(file)}"]));
+
+        KeyFiles.Open(copies);
+        new KeySplitter(Path.GetDirectoryName(Path.GetDirectoryName(onHost)))
+            .Update(new(copies, copies, copies), new(2, 1), false);
+
+        Assert.Equal(share, File.ReadAllBytes(onHost));
+        File.Delete(onHost);
+        host.Maintain();
+        Assert.True(File.Exists(onHost));
     }
 
     [Fact]
