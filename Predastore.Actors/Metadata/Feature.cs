@@ -400,6 +400,7 @@ public static class Feature
 
     /// <summary>A new write says which disks it knew, so that a shard on one that was replaced meanwhile is healed.</summary>
     public const uint SeenRenewals = 7;
+
     /// <summary>A migration keeps the rewind history, and records which source it began with and what it has imported.</summary>
     public const uint SafeMigrations = 7;
 
@@ -414,6 +415,7 @@ public static class Feature
 
     /// <summary>Access keys, remotes and replication keys record who has created them.</summary>
     public const uint Creators = 7;
+
     /// <summary>A host may keep its key files encrypted under a key that is split across its drives.</summary>
     public const uint SplitKeys = 7;
 
@@ -428,6 +430,7 @@ public static class Feature
 
     /// <summary>All nodes know the problem of a backup repository that would be lost together with the store.</summary>
     public const uint BackupExposure = 7;
+
     /// <summary>The problem log records that a problem has grown, and which alert targets know it.</summary>
     public const uint ProblemGrowth = 7;
 }

@@ -40,7 +40,7 @@ internal sealed class KeySplitter(string? stateDirectory)
     /// <param name="places">The directories.</param>
     /// <param name="tolerance">Of the store.</param>
     /// <param name="mayBegin">True if a host whose key files are plain may encrypt them.</param>
-    /// <param name="masterKeys">The IDs of the master keys in use; empty if unknown. With others, the host key changes too.</param>
+    /// <param name="masterKeys">The IDs of those in use; empty if unknown. With others, the host key changes too.</param>
     public void Update(KeyPlaces places, Tolerance tolerance, bool mayBegin, string masterKeys = "")
     {
         HostKey[] keys = KeyFiles.KeysOf(places.All[0]);
@@ -193,7 +193,7 @@ internal sealed class KeySplitter(string? stateDirectory)
     // Each set of directories has a place of its own, so a copy of the store never takes that of the original.
     private string? StatePlace(KeyPlaces places) => stateDirectory is null ? null : Path.Combine(
         stateDirectory,
-        $"key-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', places.All.Order()))), 0, 8)}");
+        "key-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', places.All.Order())))[..8]));
 }
 
 /// <summary>The <c>_predastore</c> directories of a host.</summary>
