@@ -205,7 +205,7 @@ internal sealed record KeyPlaces(IReadOnlyList<string> All, IReadOnlyList<string
     /// <summary>True if the host has a disk that is in none of them.</summary>
     public bool LacksDisk { get; init; }
 
-    /// <summary>True if the disk of the home is being drained, or is removed. The node reads its keys until it restarts.</summary>
+    /// <summary>True if the disk of the home is draining or removed. The node reads its keys until it restarts.</summary>
     public bool IsHomeLeaving { get; init; }
 
     public bool IsComplete => Usable.Count == All.Count && !LacksDisk;

@@ -89,7 +89,7 @@ public sealed class FrameSpecs
     {
         foreach (var frame in Frames.Where(f => f.Type != FrameType.Data && f.Body.Length > 0))
         {
-            Assert.Equal(frame.Body, frame.Again(new FrameBody((byte[])[.. frame.Body, 1, 2, 3], MayGrow: true)));
+            Assert.Equal(frame.Body, frame.Again(new FrameBody((byte[])[.. frame.Body, 2, 3, 4], MayGrow: true)));
             Assert.Throws<FrameException>(() => frame.Again(new FrameBody(frame.Body.AsMemory()[..^1], MayGrow: true)));
         }
     }
