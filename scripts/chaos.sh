@@ -86,7 +86,7 @@ case $what in
   move)
     filter=Tests.Migration verbosity=detailed
     export MOVE_VERSIONS=${2:-100000} MOVE_KILLS=${3:-20} MOVE_MINUTES=${MOVE_MINUTES:-60}
-    CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio minio-mc garage restic
+    CLIENT_RETRY=1 get_clients minio minio-mc garage restic
     ;;
   sites)
     case ${2:-} in
@@ -105,7 +105,7 @@ case $what in
   foreign)
     filter=S3TargetKillSpecs verbosity=detailed
     export FOREIGN_KILLS=${2:-50}
-    CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" minio garage
+    CLIENT_RETRY=1 get_clients minio garage
     ;;
   hosts) filter=SeveralDisksSpecs ;;
   recovery) filter='Lifecycle.RecoverySpecs|FullyQualifiedName~Lifecycle.BackupSpecs' ;;

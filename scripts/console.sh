@@ -25,5 +25,5 @@ case ${1:-} in
 esac
 
 export CHAOS_LONG=1 CONSOLE_SHOTS=${CONSOLE_SHOTS:-$ROOT/artifacts/console}
-CLIENT_RETRY=1 "$ROOT/scripts/clients.sh" playwright
+CLIENT_RETRY=1 get_clients playwright
 run_specs Predastore.Cluster.Tests "$filter"

@@ -1,4 +1,5 @@
 using System.Net;
+using Predastore.Http;
 
 namespace Predastore.Host.Config;
 
@@ -26,7 +27,7 @@ public static class HostAddress
         if (bare.Contains('%'))
             return bare;
         return bare.Contains(':') && !bare.Contains('[') && IPAddress.TryParse(bare, out IPAddress? address)
-            ? (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString()
+            ? address.Unmapped().ToString()
             : host.ToLowerInvariant();
     }
 

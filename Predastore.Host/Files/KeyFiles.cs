@@ -52,9 +52,11 @@ internal static class KeyFiles
             .FirstOrDefault(keys => keys.Length > 0, []);
     }
 
+    /// <summary>True if only the encrypted form of a file exists.</summary>
+    public static bool IsLocked(string file) => !Path.Exists(file) && File.Exists(file + LockedSuffix);
+
     /// <summary>The file that holds the content, whether it can be decrypted or not.</summary>
-    public static string PathOf(string file)
-        => !Path.Exists(file) && File.Exists(file + LockedSuffix) ? file + LockedSuffix : file;
+    public static string PathOf(string file) => IsLocked(file) ? file + LockedSuffix : file;
 
     /// <summary>False also for a file that cannot be decrypted.</summary>
     public static bool Exists(string file) => Path.Exists(file) || ReadLocked(file) is not null;

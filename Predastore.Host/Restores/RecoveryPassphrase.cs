@@ -102,7 +102,7 @@ internal sealed class RecoveryPassphrase(string text)
         {
             hasAny |= !manifest.SealedKeys.IsEmpty;
             foreach (byte[] key in Open(manifest.SealedKeys.Span))
-                keys[MasterKey.NameOf(RawKeys.IdOf(key))] = key;
+                keys[RawKeys.NameOf(key)] = key;
         }
     }
 

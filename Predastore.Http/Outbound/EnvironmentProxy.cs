@@ -26,7 +26,7 @@ public sealed class EnvironmentProxy(IWebProxy runtime, string noProxy) : IWebPr
     public bool IsBypassed(Uri host)
     {
         string name = host.IdnHost.TrimEnd('.');
-        IPAddress? address = IPAddress.TryParse(name, out IPAddress? literal) ? Plain(literal) : null;
+        IPAddress? address = IPAddress.TryParse(name, out IPAddress? literal) ? literal.Unmapped() : null;
         return IsLoopback(name, address) || Array.Exists(_exceptions, one => Covers(one, name, address, host.Port))
             || runtime.IsBypassed(host);
     }
@@ -35,8 +35,6 @@ public sealed class EnvironmentProxy(IWebProxy runtime, string noProxy) : IWebPr
     public string NoteFor(Uri destination) => GetProxy(destination) is { } proxy
         ? $" through the proxy {proxy.Authority}, which NO_PROXY can exclude"
         : "";
-
-    private static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
     private static bool IsLoopback(string name, IPAddress? address)
         => address is null ? IsWithin(name, "localhost") : IPAddress.IsLoopback(address);
@@ -48,7 +46,7 @@ public sealed class EnvironmentProxy(IWebProxy runtime, string noProxy) : IWebPr
         if (IPNetwork.TryParse(exception, out IPNetwork range))
             return address is not null && range.Contains(address);
         if (IPEndPoint.TryParse(exception, out IPEndPoint? endpoint))
-            return Plain(endpoint.Address).Equals(address) && (endpoint.Port == 0 || endpoint.Port == port);
+            return endpoint.Address.Unmapped().Equals(address) && (endpoint.Port == 0 || endpoint.Port == port);
         string[] parts = exception.Split(':', 2);
         return (parts is [_] || parts[1] == port.ToString(CultureInfo.InvariantCulture))
             && Uri.TryCreate($"http://{parts[0].TrimStart('*').Trim('.')}", UriKind.Absolute, out Uri? domain)

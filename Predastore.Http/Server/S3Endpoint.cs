@@ -260,7 +260,7 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     // A client that dials an address sends no name.
     private static string DialledBy(ConnectionContext connection, string? name) => name is { Length: > 0 } ? name
-        : connection.LocalEndPoint is IPEndPoint { Address: var own } ? $"{(own.IsIPv4MappedToIPv6 ? own.MapToIPv4() : own)}"
+        : connection.LocalEndPoint is IPEndPoint { Address: var own } ? $"{own.Unmapped()}"
         : "";
 
     private static void SetLimits(KestrelServerLimits kestrel, S3Limits limits)

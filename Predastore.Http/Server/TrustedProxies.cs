@@ -76,8 +76,7 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
     {
         IHeaderDictionary headers = http.Request.Headers;
         http.Features.Set(new UnlistedProxy(
-            $"{(peer.IsIPv4MappedToIPv6 ? peer.MapToIPv4() : peer)} has forwarded the request. If that is your proxy, add it to "
-            + "the setting trusted_proxies.")
+            $"{peer.Unmapped()} has forwarded the request. If that is your proxy, add it to the setting trusted_proxies.")
         {
             ReportsPlainHttp = ValuesOf(headers[Proto]).Contains("http", StringComparer.OrdinalIgnoreCase)
                 || headers["Forwarded"].ToString().Replace("\"", "", StringComparison.Ordinal)
@@ -87,7 +86,7 @@ public sealed class TrustedProxies(IReadOnlyList<IPNetwork> ranges)
 
     private bool IsTrusted(IPAddress address)
     {
-        IPAddress plain = address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+        IPAddress plain = address.Unmapped();
         return ranges.Any(range => range.Contains(plain));
     }
 

@@ -97,6 +97,9 @@ public sealed partial class MountTable(string mountInfo, string fstab)
     /// <summary>The kind of the file system of a folder, such as <c>ext4</c>; null if the table does not tell.</summary>
     public string? TypeOf(string folder) => MountOf(Resolve(folder, LinksMax)) is { } mount ? TypeOf(mount) : null;
 
+    /// <summary>True if the file system of a folder is known to outlast a restart of the machine or container.</summary>
+    public bool IsPersistent(string folder) => TypeOf(folder) is not (null or "tmpfs" or "ramfs" or "devtmpfs" or "overlay");
+
     /// <summary>The mount point that <c>/etc/fstab</c> names for a folder, if nothing is mounted there; else null.</summary>
     public string? MissingMountOf(string folder)
     {

@@ -28,7 +28,7 @@ internal sealed record KeyCopyFile(string Path, string[] Originals)
     private string? WhyUnsafe(ClusterStatus status)
     {
         var mounts = MountTable.Read();
-        if (mounts.TypeOf(Path) is null or "tmpfs" or "ramfs" or "devtmpfs" or "overlay")
+        if (!mounts.IsPersistent(Path))
             return "on a file system that may not outlast a restart";
         string? shared = DataDrives.Below(Path, status.Storages.Select(disk => (disk.Path, disk.FileSystem)))
             ?? Array.Find(Originals, key => File.Exists(KeyFiles.PathOf(key)) && mounts.ShareDrive(Path, key));

@@ -6,7 +6,6 @@ using Predastore.Host.Files;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.MasterKeys;
 using Predastore.Http.Admin.SharedSettings;
-using Predastore.Shards.Crypto;
 using Spectre.Console;
 
 namespace Predastore.Host.Commands.Admin;
@@ -32,13 +31,11 @@ internal sealed class KeyExport
         },
     };
 
-    private static string NameOf(byte[] key) => MasterKey.NameOf(RawKeys.IdOf(key));
-
     private async Task<SavedKeys> RunAsync(AdminCalls calls, ParseResult result)
     {
         string file = MasterKeyCommands.Outside(result.GetRequiredValue(_out));
         byte[][] keys = _proof.Read(result, calls.Context, file);
-        string[] names = [.. keys.Select(NameOf)];
+        string[] names = [.. keys.Select(RawKeys.NameOf)];
         ClusterStatus status = await new StatusClient(calls.Context.Time).GetAsync(calls.Target, calls.Cancel);
         if (status.MasterKeys?.Keys.FirstOrDefault(key => MasterKeyStates.IsNeeded(key.State) && !names.Contains(key.Id))
             is { } missing)

@@ -40,7 +40,7 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
             throw Refused($"cannot use {file}, so nothing was changed: {error.Message}");
         }
 
-        string next = NameOf(_saved[0]);
+        string next = RawKeys.NameOf(_saved[0]);
         calls.Progress.WriteLine(resumes
             ? $"Continuing the rotation to master key {next} of {file}."
             : $"Saved the new master key {next} and the old one in {file}.");
@@ -57,8 +57,6 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
         }
     }
 
-    private static string NameOf(byte[] key) => MasterKey.NameOf(RawKeys.IdOf(key));
-
     private static StartupException Refused(string message) => new(message, ExitCode.Refused);
 
     private async Task SaveAsync()
@@ -70,7 +68,7 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
         MasterKeyList list = await calls.RunAsync(MasterKeyActions.List);
         if (list.Keys.FirstOrDefault(key => key.State == MasterKeyStates.Former) is { } former)
             throw Refused($"the previous rotation still needs master key {former.Id}, so nothing was changed; try again later");
-        IEnumerable<byte[]> old = hostKeys.OrderBy(key => !list.Keys.Any(known => known.Id == NameOf(key)));
+        IEnumerable<byte[]> old = hostKeys.OrderBy(key => !list.Keys.Any(known => known.Id == RawKeys.NameOf(key)));
         _saved = [RandomNumberGenerator.GetBytes(MasterKey.SizeBytes), .. old.Take(MasterKeys.KeysMax - 1)];
         PrivateFile.WriteNew(copy.Path, RawKeys.Join(_saved));
     }
@@ -79,7 +77,7 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
     private async Task CheckSavedAsync()
     {
         await SendAsync(null);
-        (string file, string[] saved) = (copy.Path, [.. _saved.Select(NameOf)]);
+        (string file, string[] saved) = (copy.Path, [.. _saved.Select(RawKeys.NameOf)]);
         if (saved.Length < 2 || !_nodes.Any(node => saved.Contains(node.Current)))
             throw Refused($"{file} exists, and is not from an unfinished rotation of this cluster; keep it, and name a new file");
         if (_nodes.All(node => node.Current == saved[0] && !node.Stored.Intersect(saved[1..]).Any()))
@@ -92,7 +90,7 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
         await RepeatAsync(new KeyOrder(KeyStep.Add, [_saved[0]]), node => node.Accepted, "stored the new key");
         await calls.RunAsync(MasterKeyActions.Use, new MasterKeyRequest(next));
         await RepeatAsync(null, node => node.Current == next, "switched to the new key");
-        await copy.ConfirmAsync(calls, status, [.. _saved.Select(NameOf)]);
+        await copy.ConfirmAsync(calls, status, [.. _saved.Select(RawKeys.NameOf)]);
         calls.Progress.WriteLine("All nodes use the new key. Waiting until nothing needs the old one.");
     }
 
@@ -106,7 +104,7 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
             + "the old one. The file has both. If you used 's3d setup', copy the key file of a host into its directory.";
         if (keepsOld)
             return list with { Message = $"The hosts keep the old key until you repeat this without --keep-old-key. {keep}" };
-        string[] old = [.. _saved[1..].Select(NameOf)];
+        string[] old = [.. _saved[1..].Select(RawKeys.NameOf)];
         await RepeatAsync(
             new KeyOrder(KeyStep.Remove, _saved[1..]), node => !node.Stored.Intersect(old).Any(), "removed the old key");
         list = await calls.RunAsync(MasterKeyActions.List);
@@ -152,6 +150,6 @@ internal sealed class KeyRotation(AdminCalls calls, KeyCopyFile copy, byte[][] h
             throw Refused($"node {refusing.Node}: {refusing.Problem}{(_saved is [] ? ". Nothing was changed" : "")}");
     }
 
-    private byte[] KeyOf(string id) => hostKeys.Concat(_saved).FirstOrDefault(key => NameOf(key) == id)
+    private byte[] KeyOf(string id) => hostKeys.Concat(_saved).FirstOrDefault(key => RawKeys.NameOf(key) == id)
         ?? throw Refused($"the cluster uses master key {id}, which is not in --data-dir or --encryption-key-file; correct that");
 }

@@ -138,9 +138,12 @@ internal sealed record ClusterDefinition(string Id, string Region, int Data, int
     public ClusterDefinition WithChosenScheme(ClusterLayout layout)
         => this with { Data = layout.Data, Parity = layout.Parity, IsSchemeChosen = true };
 
+    /// <summary>Of each member that has disks; a single one if none has.</summary>
+    public int[] DiskCounts() => [.. Members.Select(one => one.Disks.Count).Where(count => count > 0).DefaultIfEmpty(1)];
+
     public ClusterLayout Recommended()
     {
-        int[] disks = [.. Members.Select(one => one.Disks.Count).Where(count => count > 0).DefaultIfEmpty(1)];
+        int[] disks = DiskCounts();
         return ClusterLayout.For(disks.Length, disks.Min());
     }
 

@@ -53,7 +53,7 @@ internal sealed class KeySplitter(string? stateDirectory)
         string? former = inPlace.Select(file => file.OnHost).FirstOrDefault(path => path is not null);
         MountTable mounts = ReadMounts();
         string? state = new[] { former is not null && ShareFile.ReadIn(former) is not null ? former : null, StatePlace(places) }
-            .FirstOrDefault(path => path is not null && mounts.TypeOf(path) is not (null or "tmpfs" or "ramfs" or "overlay")
+            .FirstOrDefault(path => path is not null && mounts.IsPersistent(path)
                 && !places.Data.Any(own => ShareDrive(mounts, own, path)));
         int[] disks = [.. Drives(mounts, places.Data).Select(drive => drive.Count)];
         KeySplit split = SplitRules.For(disks, tolerance, hasStateDrive: state is not null);
@@ -194,19 +194,4 @@ internal sealed class KeySplitter(string? stateDirectory)
     private string? StatePlace(KeyPlaces places) => stateDirectory is null ? null : Path.Combine(
         stateDirectory,
         "key-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', places.All.Order())))[..8]));
-}
-
-/// <summary>The <c>_predastore</c> directories of a host.</summary>
-/// <param name="All">The home first, and without removed disks.</param>
-/// <param name="Usable">Those that are mounted, and belong to this store.</param>
-/// <param name="Data">Those of them with a disk that stays.</param>
-internal sealed record KeyPlaces(IReadOnlyList<string> All, IReadOnlyList<string> Usable, IReadOnlyList<string> Data)
-{
-    /// <summary>True if the host has a disk that is in none of them.</summary>
-    public bool LacksDisk { get; init; }
-
-    /// <summary>True if the disk of the home is draining or removed. The node reads its keys until it restarts.</summary>
-    public bool IsHomeLeaving { get; init; }
-
-    public bool IsComplete => Usable.Count == All.Count && !LacksDisk;
 }

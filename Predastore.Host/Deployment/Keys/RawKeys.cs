@@ -21,5 +21,7 @@ internal static class RawKeys
         return key.Id;
     }
 
+    public static string NameOf(byte[] key) => MasterKey.NameOf(IdOf(key));
+
     public static string Hex(byte[] key) => Convert.ToHexString(key);
 }

@@ -42,7 +42,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     public KeySplitter? Splitter { get; init; }
 
     /// <summary>False if the operator keeps the master key in a place of their own.</summary>
-    public bool HoldsKey => named.Count == 0 && !StoreFiles.IsLink(MasterIn(Home));
+    public bool HoldsKey => !StoreKeys.IsKeptElsewhere(named, MasterIn(Home));
 
     private string Home => directories[0];
 
@@ -71,9 +71,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         {
             if (!isNew && !keys.HasRoot)
             {
-                warnings.Add((KeyFiles.PathOf(RootIn(Home)) == RootIn(Home)
-                    ? $"{RootKey.User} is no longer set"
-                    : "the generated root key needs two drives") + ", so a new root key replaces the old one");
+                warnings.Add((KeyFiles.IsLocked(RootIn(Home))
+                    ? "the generated root key needs two drives"
+                    : $"{RootKey.User} is no longer set") + ", so a new root key replaces the old one");
             }
 
             root = keys.Root();
@@ -206,7 +206,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
                     copies[file] = new KeyCopy(StoreFiles.Read(file), File.GetLastWriteTimeUtc(KeyFiles.PathOf(file)));
             });
             if (isRunning && copies.GetValueOrDefault(fileIn(Home)) is { Bytes: [] } && !IsHomeNew(sources)
-                && KeyFiles.PathOf(fileIn(Home)) == fileIn(Home))
+                && !KeyFiles.IsLocked(fileIn(Home)))
                 return; // The operator is moving, rewriting or revoking the key.
             Each(targets.Select(fileIn).Where(copies.ContainsKey), file =>
             {

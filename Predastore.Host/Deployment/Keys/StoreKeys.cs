@@ -26,6 +26,9 @@ internal sealed class StoreKeys(string home)
     /// <summary>The master key file in a directory of the command line.</summary>
     public static string MasterFileOf(string directory) => Path.Combine(StorePaths.OwnOf(directory), MasterName);
 
+    /// <summary>True if the operator has named the master key's files, or has put a link in the place of the home's.</summary>
+    public static bool IsKeptElsewhere(IReadOnlyList<string> named, string file) => named.Count > 0 || StoreFiles.IsLink(file);
+
     /// <summary>The master key files of the store. Only a new store gets a new key.</summary>
     /// <param name="named">Files in other places.</param>
     /// <param name="isNew">True if no data depends on a key yet.</param>
@@ -53,7 +56,7 @@ internal sealed class StoreKeys(string home)
     public string[] Existing(IReadOnlyList<string> named) => Array.Find(FilesOf(named), file => !KeyFiles.Exists(file)) switch
     {
         null => FilesOf(named),
-        var split when KeyFiles.PathOf(split) != split => throw new StartupException(
+        var split when KeyFiles.IsLocked(split) => throw new StartupException(
             "the master key is split across the drives of this host, and needs two of them; mount another one, or copy the file "
             + $"of 's3d admin master-key export' to {split}"),
         var missing => throw new StartupException(

@@ -73,7 +73,7 @@ internal sealed class Enrollment(
 
     private void SplitKey(ClusterDefinition definition)
     {
-        if (settings.MasterKeyFiles is not [] || StoreFiles.IsLink(StoreKeys.MasterFileOf(settings.AllDirectories[0])))
+        if (StoreKeys.IsKeptElsewhere(settings.MasterKeyFiles, StoreKeys.MasterFileOf(settings.AllDirectories[0])))
             return;
         var tolerance = new Tolerance(definition.Parity, definition.Members.Count(member => member.Disks.Count > 0));
         new KeySplitter(new HostState(context.Environment).Directory).Begin(settings.AllDirectories, settings.Folders, tolerance);

@@ -28,8 +28,8 @@ internal sealed class RequiredParity(SettingValues values)
 
     /// <summary>The definition of a new store, with more parity if that is required.</summary>
     /// <exception cref="StartupException">It has too few disks.</exception>
-    public ClusterDefinition ApplyTo(ClusterDefinition founded) => _parity <= founded.Parity ? founded : founded.WithChosenScheme(
-        LayoutFor([.. founded.Members.Select(one => one.Disks.Count).Where(count => count > 0).DefaultIfEmpty(1)]));
+    public ClusterDefinition ApplyTo(ClusterDefinition founded)
+        => _parity <= founded.Parity ? founded : founded.WithChosenScheme(LayoutFor(founded.DiskCounts()));
 
     /// <exception cref="StartupException">The scheme of an existing store has too little parity.</exception>
     public void Require(int parity)

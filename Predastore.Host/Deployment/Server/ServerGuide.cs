@@ -21,7 +21,7 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
         bool showsKey = !isRootGiven && !hidesKey;
         var secret = new RootKeyText(root, mayShowSecrets)
         {
-            Command = showsKey && KeyFiles.PathOf(root.Source) != root.Source
+            Command = showsKey && KeyFiles.IsLocked(root.Source)
                 ? $"{ThisProgram.Name} root-secret {ShellText.Word(folders[0])}"
                 : null,
         };
@@ -93,7 +93,7 @@ internal sealed class ServerGuide(NodePlan node, RootKey root, bool isRootGiven,
     private static string Disks(int count) => count == 1 ? "one disk" : $"{count} disks";
 
     private static string Secrecy(NodePlan node, IReadOnlyList<string> folders)
-        => node.Self.MasterKeyFiles.All(file => KeyFiles.PathOf(file) != file)
+        => node.Self.MasterKeyFiles.All(KeyFiles.IsLocked)
             ? "split across the drives, so one stolen disk reveals names but no content"
             : node.Self.MasterKeyFiles.Any(file => folders.Any(folder => LocalPaths.IsWithin(file, folder)))
             ? "stored with the data, so a stolen disk can be decrypted; use --encryption-key-file to keep it elsewhere"

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Microsoft.AspNetCore.Http;
 using Predastore.Http.Policies;
 
@@ -35,11 +34,7 @@ internal static class GeneralFacts
     };
 
     /// <summary>Address of the client; null if it is not known.</summary>
-    public static string? AddressOf(HttpContext http)
-    {
-        IPAddress? address = http.Connection.RemoteIpAddress;
-        return (address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)?.ToString();
-    }
+    public static string? AddressOf(HttpContext http) => http.Connection.RemoteIpAddress?.Unmapped().ToString();
 
     private static string? Header(HttpContext http, string name) => http.Request.Headers[name].ToString() is { Length: > 0 } value ? value : null;
 }

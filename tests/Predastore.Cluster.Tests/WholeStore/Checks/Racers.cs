@@ -152,6 +152,6 @@ internal sealed class Racers
         Response? response = await SendAsync(
             random, request, operation.IfNoneMatch ? [200, 412] : operation.IfMatch is null ? [] : [200, 404, 412]);
         KeyOutcome outcome = response is null ? KeyOutcome.Unknown : response.IsSuccess ? KeyOutcome.Done : KeyOutcome.Refused;
-        _history.Add(request.Key!, start, Stopwatch.GetTimestamp(), operation with { Outcome = outcome, IsFenced = true });
+        _history.Add(request.Key!, start, Stopwatch.GetTimestamp(), operation with { Outcome = outcome });
     }
 }
