@@ -26,7 +26,7 @@ public sealed class BackupScheduleSpecs : IDisposable
         await _server.Hosts.ConfirmKeyAsync();
         await _server.AddRemoteAsync("old", _source.Url);
         await _server.TypeAsync("admin move start --remote old --no-users --bytes-per-second 1KiB");
-        await _server.WaitForAsync($"admin backup --repository {_server["manual"]}", "The backup is incomplete");
+        await _server.WaitForAsync($"admin backup --repository {_server["manual"]}", "It lacks the data of");
         await _server.Process.KillAsync();
         _server.Hosts.PutOnOtherDrive("mnt");
         await File.WriteAllTextAsync(_server["more.toml"], "[backup]\nrepository = 'mnt/store'\nevery = '31d'\n");
