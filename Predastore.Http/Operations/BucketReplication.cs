@@ -17,6 +17,13 @@ internal static class BucketReplication
 
     private const int AllowancesShownMax = 20;
 
+    public static async Task GetAsync(S3Request request)
+    {
+        BucketRow bucket = await request.BucketAsync();
+        request.Response.Headers[ReplicationDocument.Header] = "one-way";
+        await SettingOperations.ShowAsync(request, bucket, BucketSettings.Replication);
+    }
+
     public static async Task PutAsync(S3Request request)
     {
         BucketRow bucket = await request.BucketAsync();

@@ -21,6 +21,7 @@ internal static class SettingOperations
         [(BucketSettings.Policy, "GET")] = BucketPolicy.GetAsync,
         [(BucketSettings.Policy, "PUT")] = BucketPolicy.PutAsync,
         [(BucketSettings.Policy, "DELETE")] = BucketPolicy.DeleteAsync,
+        [(BucketSettings.Replication, "GET")] = BucketReplication.GetAsync,
         [(BucketSettings.Replication, "PUT")] = BucketReplication.PutAsync,
         [(BucketSettings.Replication, "DELETE")] = BucketReplication.DeleteAsync,
     };

@@ -13,6 +13,9 @@ internal sealed record ReplicationDocument(string? Role, IReadOnlyList<Replicati
     /// <summary>Its name in the row of the bucket.</summary>
     public const string Name = "replication";
 
+    /// <summary>Marks the response to a GET of it, so that a source can tell that its replicas could come back.</summary>
+    public const string Header = "x-predastore-replication";
+
     /// <summary>What to do about the rules of another store.</summary>
     public const string StaysBehind = "The replication configuration refers to servers and keys of the source, "
         + "so it does not carry over. Register the target with 's3d admin remote set', and set the rules of the bucket again. "

@@ -83,7 +83,11 @@ public interface IS3TargetStore : IDisposable
 /// <param name="Bucket">Its bucket.</param>
 /// <param name="Key">Its key.</param>
 /// <param name="Id">The version id; null for the current version.</param>
-public sealed record S3TargetObjectName(string Bucket, string Key, string? Id = null);
+public sealed record S3TargetObjectName(string Bucket, string Key, string? Id = null)
+{
+    /// <summary>For a write: the ETag that the current object must have, or empty if there must be none. Null for any.</summary>
+    public string? Replaces { get; init; }
+}
 
 /// <summary>The capabilities of a bucket at a third-party S3 target.</summary>
 /// <param name="HasVersions">Its versioning is enabled.</param>

@@ -46,6 +46,7 @@ internal abstract class KeyDelivery(S3TargetKey key)
         {
             if (Slots.Count > 0)
             {
+                Context.LateWrites.OnSending(key, Slots);
                 await ReadCurrentAsync().ConfigureAwait(false);
                 await SendAsync().ConfigureAwait(false);
             }
@@ -60,6 +61,33 @@ internal abstract class KeyDelivery(S3TargetKey key)
         return [.. Slots.Select(slot => slot.FlushResult(Context.View, key.Key)).OfType<AcknowledgedEntry>()];
     }
 
+    /// <summary>Makes the newest version current again, if a late request has landed on top of it.</summary>
+    public async Task RecheckAsync(LateWrites.Watch watch)
+    {
+        // Until an entry is acknowledged, the record of its replica may be missing.
+        long startedAt = Context.Time.GetTimestamp();
+        if (!await key.BacklogAsync().AnyAsync(Context.Cancel).ConfigureAwait(false))
+        {
+            Slots.AddRange(watch.Tombstones.Select(entry => new VersionSlot(new BacklogVersion { Backlog = entry })));
+            try
+            {
+                await ReadCurrentAsync().ConfigureAwait(false);
+                await UndoLateWriteAsync(watch.MayDelete).ConfigureAwait(false);
+            }
+            catch (S3TargetRefusalException refusal)
+            {
+                // One key must not stop the stream. A comparison names it if it is wrong.
+                watch.IsOvertaken = refusal.IsStale || refusal.Error.Fault == ReplicationFaultKind.Unreachable;
+                if (!watch.IsOvertaken && Context.View.Stream is { Check: null, State: ReplicationStreamState.Active })
+                    await Context.ChangeAsync(new ChangeLink { Check = new StreamComparison() }).ConfigureAwait(false);
+            }
+
+            await SaveReplicasAsync().ConfigureAwait(false);
+        }
+
+        watch.CheckedAt = startedAt;
+    }
+
     protected static void Fail(VersionSlot slot, S3TargetRefusalException refusal)
         => (slot.Error, slot.IsDeferred) = (refusal.Error, slot.IsDeferred || refusal.IsStale);
 
@@ -68,6 +96,14 @@ internal abstract class KeyDelivery(S3TargetKey key)
         => row.Backlog?.IsUnknownToTarget(stream) == true;
 
     protected abstract Task SendAsync();
+
+    /// <summary>Runs with the permanent deletions that have been sent in <see cref="Slots"/>.</summary>
+    /// <param name="mayBeDeletion">True if the late request may have deleted the current object.</param>
+    protected abstract Task UndoLateWriteAsync(bool mayBeDeletion);
+
+    /// <summary>Deletes the current object, for a delete marker or a tombstone. Returns the id of the target's marker.</summary>
+    protected Task<string> DeleteCurrentAsync(Position version) => WatchAsync(
+        Context.Client.DeleteAsync(key.Name(), bypassGovernance: false, Context.Cancel), version, isDeletion: true);
 
     /// <summary>
     /// The slot of a version that the stream covers. It is one of <see cref="Slots"/> if it has a backlog entry.
@@ -110,8 +146,7 @@ internal abstract class KeyDelivery(S3TargetKey key)
         await SaveReplicasAsync().ConfigureAwait(false);
         if (version.DeleteMarker)
         {
-            string id = await Context.Client.DeleteAsync(key.Name(), bypassGovernance: false, Context.Cancel)
-                .ConfigureAwait(false);
+            string id = await DeleteCurrentAsync(version.Position).ConfigureAwait(false);
             slot.RecordWrite(version.Position, new S3TargetVersion(id, ""), DeletesReplaced(slot));
             if (id.Length > 0)
                 Current = new VersionRow { DeleteMarker = true, ForeignId = id };
@@ -120,11 +155,14 @@ internal abstract class KeyDelivery(S3TargetKey key)
             return;
         }
 
-        var upload = new VersionUpload(key, slot, SaveReplicasAsync);
-        slot.RecordWrite(version.Position, await upload.RunAsync().ConfigureAwait(false), DeletesReplaced(slot));
+        // The object of another key has no ETag that this one could name.
+        var condition = new WriteCondition(key, _collision is null ? Current : new VersionRow());
+        var upload = new VersionUpload(key, slot, SaveReplicasAsync, condition);
+        S3TargetVersion written = await WatchAsync(upload.RunAsync(), version.Position, isDeletion: false).ConfigureAwait(false);
+        slot.RecordWrite(version.Position, written, DeletesReplaced(slot));
         slot.RecordDropped(Context, upload.Dropped);
         var label = new Attributes { UserMetadata = { ReplicaLabel.EntriesFor(version, Context.SourceId, LabelForm.IdOnly) } };
-        Current = new VersionRow { ForeignId = slot.Replica.Id, Attributes = label };
+        Current = new VersionRow { ForeignId = written.Id, Etag = written.Etag, Attributes = label };
         if (upload.WasResumed)
         {
             // A resumed upload has the tags and locks from when it was created, and AWS orders it by that time too.
@@ -133,6 +171,19 @@ internal abstract class KeyDelivery(S3TargetKey key)
         }
 
         slot.RecordFields();
+    }
+
+    private async Task<T> WatchAsync<T>(Task<T> write, Position version, bool isDeletion)
+    {
+        try
+        {
+            return await write.ConfigureAwait(false);
+        }
+        catch (Exception error) when (error is not S3TargetRefusalException { Error.Fault: not ReplicationFaultKind.Unreachable })
+        {
+            Context.LateWrites.OnUnknownOutcome(key, version, isDeletion);
+            throw;
+        }
     }
 
     private Task SaveReplicasAsync()

@@ -20,6 +20,7 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
 
     private readonly S3TargetChecks _checks = new(client, time);
     private readonly TargetProbe _probe = new(time);
+    private readonly LateWrites _lateWrites = new(time);
     private readonly ConcurrentDictionary<(string Bucket, string FoldedKey), bool> _inFlight = [];
 
     /// <summary>Tells whether a source bucket has default encryption. Only the S3 gateway parses that setting.</summary>
@@ -31,7 +32,14 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
     /// <inheritdoc/>
     public async Task<PeerMark?> HeartbeatAsync(ReplicationView view, CancellationToken cancel)
     {
-        await _probe.RunAsync(await OpenAsync(view, cancel).ConfigureAwait(false)).ConfigureAwait(false);
+        S3TargetContext context = await OpenAsync(view, cancel).ConfigureAwait(false);
+        await _probe.RunAsync(context).ConfigureAwait(false);
+        foreach ((string Key, LateWrites.Watch Watch)[] some in _lateWrites.Due(view.Stream).Chunk(ConcurrentKeys))
+        {
+            await Task.WhenAll(some.Select(one
+                => WithKeyAsync(new(context, one.Key), delivery => delivery.RecheckAsync(one.Watch)))).ConfigureAwait(false);
+        }
+
         return null;
     }
 
@@ -61,9 +69,11 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
             {
                 while (waiting.TryDequeue(out IGrouping<string, BacklogVersion>? requested))
                 {
-                    foreach (AcknowledgedEntry row in await DeliverAsync(new S3TargetKey(context, requested.Key), requested)
-                        .ConfigureAwait(false))
-                        acknowledged.Enqueue(row);
+                    await WithKeyAsync(new S3TargetKey(context, requested.Key), async delivery =>
+                    {
+                        foreach (AcknowledgedEntry row in await delivery.RunAsync(requested).ConfigureAwait(false))
+                            acknowledged.Enqueue(row);
+                    }).ConfigureAwait(false);
                 }
             }
             catch
@@ -83,17 +93,17 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
     public void Dispose() => client.Dispose();
 
     // Two keys that the target maps to one must not both find it unoccupied. The second one stays in the backlog.
-    private async Task<IReadOnlyList<AcknowledgedEntry>> DeliverAsync(S3TargetKey key, IEnumerable<BacklogVersion> requested)
+    private async Task WithKeyAsync(S3TargetKey key, Func<KeyDelivery, Task> run)
     {
         (string, string) normalized = (key.Context.View.Stream.Target, KeyAliases.Normalize(key.Key));
         if (!_inFlight.TryAdd(normalized, true))
-            return [];
+            return;
         try
         {
             KeyDelivery delivery = key.Context.TargetBucket.HasVersions
                 ? new VersionedDelivery(key)
                 : new UnversionedDelivery(key);
-            return await delivery.RunAsync(requested).ConfigureAwait(false);
+            await run(delivery).ConfigureAwait(false);
         }
         finally
         {
@@ -102,8 +112,13 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
     }
 
     private async Task<S3TargetContext> OpenAsync(ReplicationView view, CancellationToken cancel)
-        => new(store, client, keys, time, _checks, view, await _checks.RequireAsync(view, cancel).ConfigureAwait(false), cancel)
+    {
+        _lateWrites.Open(view.Stream);
+        S3TargetBucket target = await _checks.RequireAsync(view, cancel).ConfigureAwait(false);
+        return new(store, client, keys, time, _checks, view, target, cancel)
         {
+            LateWrites = _lateWrites,
             HasDefaultEncryption = view.Bucket is { } bucket && HasDefaultEncryption(bucket),
         };
+    }
 }

@@ -20,6 +20,9 @@ internal sealed class S3TargetChecks(IS3TargetStore client, TimeProvider time)
     /// <summary>True if the target has rejected parts of unequal sizes.</summary>
     public bool WantsEqualParts { get; set; }
 
+    /// <summary>True if the target has rejected a precondition that was true.</summary>
+    public bool RefusesConditions { get; set; }
+
     /// <summary>The KMS key and context of a replica. Without a key id the target uses its default key.</summary>
     public static InnerSeal KmsSettingsOf(InnerSeal seal, ReplicationFilter? rule)
     {
@@ -48,7 +51,8 @@ internal sealed class S3TargetChecks(IS3TargetStore client, TimeProvider time)
             { MayReplicateOnward: true } => throw new ReplicationException(
                 ReplicationFaultKind.TwoWay,
                 $"{subject} is in a Predastore, and replicates too or denies s3:GetReplicationConfiguration. Objects could go "
-                + "back and forth forever. Use a replication key from 's3d admin remote accept' at the target."),
+                + "back and forth, and old data would replace new. Two-way replication is not supported: remove one direction. "
+                + "For a chain, use a replication key from 's3d admin remote accept' at the target."),
             { HasLocks: false } when view.Head.ObjectLock => throw new ReplicationException(
                 ReplicationFaultKind.BucketState,
                 $"{subject} has no Object Lock, and {view.Stream.Bucket} has. Choose a bucket with Object Lock."),

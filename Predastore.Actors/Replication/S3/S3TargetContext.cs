@@ -18,6 +18,8 @@ internal sealed record S3TargetContext(
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
+    public required LateWrites LateWrites { get; init; }
+
     /// <summary>True if the source bucket has default encryption.</summary>
     public bool HasDefaultEncryption { get; init; }
 

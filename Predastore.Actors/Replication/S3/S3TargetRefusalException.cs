@@ -28,6 +28,9 @@ public enum Rejection
 
     /// <summary>It cannot complete the upload: the part sizes differ, or it does not support their checksums.</summary>
     Parts,
+
+    /// <summary>Its current object is not the one that the precondition names.</summary>
+    Condition,
 }
 
 /// <summary>One version cannot be replicated. The stream continues with the others.</summary>

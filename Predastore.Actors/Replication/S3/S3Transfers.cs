@@ -68,6 +68,7 @@ public sealed class S3Transfers(IReplicationStore store, Func<RemoteRow, IS3Targ
     private static async Task<S3TargetVersion> WriteLocallyAsync(PlaintextSource source, IS3TargetStore client, S3Transfer task)
     {
         (PartRow range, var name) = (task.Range, new S3TargetObjectName(task.TargetBucket, task.TargetKey));
+        name = name with { Replaces = task.HasReplaces ? task.Replaces : null };
         if (!task.TrustsEtag || range.Etag.Length != Md5Digits || !range.Etag.All(char.IsAsciiHexDigit))
         {
             range.Etag = Convert.ToHexStringLower(await PlaintextStream

@@ -17,16 +17,15 @@ internal sealed class UnversionedDelivery(S3TargetKey key) : KeyDelivery(key)
             await VersionUpload.AbortAsync(Key, slot).ConfigureAwait(false);
 
         ReplicaLabel? label = Key.LabelOf(Current);
-        bool isRemoved = label is not null && Slots.Any(slot => slot.Removed is { } tombstone
-            && (label.Stamp.Equals(tombstone.Position)
-                || (label.IsNull && slot.IsNullSlot && Stamp.IsBelow(label.Stamp, tombstone.Position))));
+        VersionSlot? removing = Slots.Find(slot => slot.Removes(label));
+        bool isRemoved = removing is not null;
 
         // A newer replica is kept if its deletion at the source was not meant to be replicated.
         bool isBehind = newest is not null && (label is null || isRemoved || Stamp.IsBelow(label.Stamp, newest.Position));
         if (newest?.Version is not { DeleteMarker: false } version)
         {
             if (Current is { DeleteMarker: false } && (isRemoved || isBehind))
-                await Context.Client.DeleteAsync(Key.Name(), bypassGovernance: false, Context.Cancel).ConfigureAwait(false);
+                await DeleteCurrentAsync((removing ?? newest)!.Position).ConfigureAwait(false);
         }
         else if (version.Position.Equals(label?.Stamp) && !newest.Replica.Rewrite)
         {
@@ -41,6 +40,10 @@ internal sealed class UnversionedDelivery(S3TargetKey key) : KeyDelivery(key)
             await PutAsync(newest).ConfigureAwait(false);
         }
     }
+
+    // What another writer has put there or deleted stays as it is.
+    protected override Task UndoLateWriteAsync(bool mayBeDeletion)
+        => (Current is null ? mayBeDeletion : Key.LabelOf(Current) is not null) ? SendAsync() : Task.CompletedTask;
 
     private async Task<VersionSlot?> NewestAsync()
     {

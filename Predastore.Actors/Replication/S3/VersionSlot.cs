@@ -51,6 +51,11 @@ internal sealed class VersionSlot(BacklogVersion row)
 
     public ReplicationError? Error { get; set; }
 
+    /// <summary>True if the deletion of this slot covers the replica with that label.</summary>
+    public bool Removes(ReplicaLabel? label) => label is not null && Removed is { } tombstone
+        && (label.Stamp.Equals(tombstone.Position)
+            || (label.IsNull && IsNullSlot && Stamp.IsBelow(label.Stamp, tombstone.Position)));
+
     /// <summary>Records that the target has a version of this slot.</summary>
     /// <param name="stamp">The position of the version.</param>
     /// <param name="written">Its id and ETag at the target.</param>

@@ -11,7 +11,8 @@ namespace Predastore.Actors.Replication.S3;
 /// <param name="key">Its key.</param>
 /// <param name="slot">Its version. The record of the replica gets the id of the upload.</param>
 /// <param name="saveReplicas">Saves the record of the replica in the metadata.</param>
-internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task> saveReplicas)
+/// <param name="condition">What it may replace.</param>
+internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task> saveReplicas, WriteCondition condition)
 {
     // S3 accepts no larger body. A migration may have stored a multipart object as a single part.
     private const ulong BodyBytesMax = 5UL << 30, PieceBytes = 1UL << 30;
@@ -60,14 +61,17 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
             try
             {
                 S3TargetVersion written = await (_parts.Count > 0 ? PutPartsAsync() : PutWholeAsync()).ConfigureAwait(false);
+                condition.OnSuccess();
                 if (_checksumDroppedFor is Rejection.Header or Rejection.Parts)
                     Context.Checks.RefusedChecksums[kind] = true;
                 await ReplicaEncryption.ConfirmAsync(key, _version, written).ConfigureAwait(false);
                 return written;
             }
-            catch (S3TargetRefusalException refusal) when (refusal.Rejection != Rejection.None)
+            catch (S3TargetRefusalException refusal)
             {
-                if (!await TryAdaptAsync(refusal.Rejection, headers).ConfigureAwait(false))
+                if (!await condition.TryDropAsync(refusal).ConfigureAwait(false)
+                    && (refusal.Rejection is Rejection.None or Rejection.Condition
+                        || !await TryAdaptAsync(refusal.Rejection, headers).ConfigureAwait(false)))
                     throw;
             }
         }
@@ -208,7 +212,10 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
         await AbortAsync(key, slot).ConfigureAwait(false);
         Checksum? checksum = _sent.Checksum?.Type == ChecksumType.ChecksumFullObject ? _sent.Checksum : null;
         var whole = new PartRow { Size = _version.Size, Etag = _version.Etag, Checksum = checksum };
-        return await WriteAsync(new S3Transfer { Headers = _sent, Range = whole }).ConfigureAwait(false);
+        var task = new S3Transfer { Headers = _sent, Range = whole };
+        if (condition.Etag is { } etag)
+            task.Replaces = etag;
+        return await WriteAsync(task).ConfigureAwait(false);
     }
 
     // Returns the parts that the target already has.
@@ -254,7 +261,8 @@ internal sealed class VersionUpload(S3TargetKey key, VersionSlot slot, Func<Task
         foreach (PartRow part in sent)
             part.Etag = etags[(part.Number, part.Size)].FirstOrDefault()
                 ?? (await WriteAsync(new S3Transfer { Upload = upload, Range = part }).ConfigureAwait(false)).Etag;
-        S3TargetVersion written = await Context.Client.CompleteAsync(key.Name(), upload, _sent, sent, Context.Cancel)
+        S3TargetVersion written = await Context.Client
+            .CompleteAsync(key.Name() with { Replaces = condition.Etag }, upload, _sent, sent, Context.Cancel)
             .ConfigureAwait(false);
         slot.Replica.Upload = null;
         return written;

@@ -32,7 +32,29 @@ internal sealed class VersionedDelivery(S3TargetKey key) : KeyDelivery(key)
 
         await SendInOrderAsync().ConfigureAwait(false);
         if (!HasMore)
-            await RestoreCurrentAsync().ConfigureAwait(false);
+            await RestoreCurrentAsync(ownsAnyMarker: false).ConfigureAwait(false);
+    }
+
+    protected override async Task UndoLateWriteAsync(bool mayBeDeletion)
+    {
+        if (Slots.Find(slot => slot.Removes(Key.LabelOf(Current))) is { } removed)
+        {
+            await new ReplicaFields(Key, removed).DeletePermanentlyAsync(Current!.ForeignId).ConfigureAwait(false);
+            await ReadCurrentAsync().ConfigureAwait(false);
+        }
+
+        // The duplicate must be on record, or it would survive the deletion of its version.
+        Slots.Clear();
+        if (Key.LabelOf(Current) is { } label && await Key.CoveredAsync().Select(one => SlotOf(one.Row))
+            .FirstOrDefaultAsync(slot => !Stamp.IsBelow(label.Stamp, slot.Position), Context.Cancel).ConfigureAwait(false)
+            is { WasSent: true } owner && owner.Position.Equals(label.Stamp))
+        {
+            Add(owner);
+            AdoptCurrent(owner, label);
+        }
+
+        if (Current is not null)
+            await RestoreCurrentAsync(ownsAnyMarker: mayBeDeletion).ConfigureAwait(false);
     }
 
     private async Task SendInOrderAsync()
@@ -253,7 +275,7 @@ internal sealed class VersionedDelivery(S3TargetKey key) : KeyDelivery(key)
             : slot.Ids.Contains(id) && Stamp.IsBelow(slot.Replica.Position, below);
     }
 
-    private async Task RestoreCurrentAsync()
+    private async Task RestoreCurrentAsync(bool ownsAnyMarker)
     {
         if (Slots.Exists(slot => slot.Row.IsLatest && slot.HasReplica && slot.Replica.Id == Current?.ForeignId))
             return;
@@ -264,6 +286,7 @@ internal sealed class VersionedDelivery(S3TargetKey key) : KeyDelivery(key)
         // A version that another writer has put on top stays current, and so does a newer one whose deletion was not replicated.
         ReplicaLabel? label = Key.LabelOf(Current);
         bool isBehind = Current is null || (label is not null && Stamp.IsBelow(label.Stamp, newest.Position))
+            || (Current.DeleteMarker && ownsAnyMarker && !newest.IsMarker)
             || (Current.DeleteMarker && await IsKnownAsync(Current.ForeignId, newest.Position).ConfigureAwait(false));
         Add(newest);
         if (isBehind)

@@ -16,6 +16,13 @@ internal static class S3TargetRequests
 {
     public static RemoteCall CallOf(S3TargetObjectName name) => RemoteCall.Of(name.Bucket, name.Key).With("versionId", name.Id);
 
+    public static RemoteCall WithCondition(this RemoteCall call, S3TargetObjectName name) => name.Replaces switch
+    {
+        null => call,
+        "" => call.WithHeader("if-none-match", "*"),
+        var etag => call.WithHeader("if-match", $"\"{etag}\""),
+    };
+
     /// <summary>Adds the headers that describe an object.</summary>
     public static RemoteCall WithRow(this RemoteCall call, VersionRow row)
     {

@@ -43,7 +43,7 @@ public sealed partial class S3TargetStore
     public async Task<S3TargetVersion> PutAsync(
         S3TargetObjectName name, VersionRow row, PartRow whole, Stream body, CancellationToken cancel)
     {
-        RemoteCall call = S3TargetRequests.CallOf(name).WithRow(row).WithDigests(whole);
+        RemoteCall call = S3TargetRequests.CallOf(name).WithRow(row).WithDigests(whole).WithCondition(name);
         RemoteResponse response = await WriteAsync(HttpMethod.Put, name, call, "write an object", cancel, body, whole.Size);
         return await WrittenAsync(response, name, response["ETag"], cancel);
     }
@@ -64,7 +64,7 @@ public sealed partial class S3TargetStore
     public async Task<S3TargetVersion> CompleteAsync(
         S3TargetObjectName name, string upload, VersionRow row, IReadOnlyList<PartRow> parts, CancellationToken cancel)
     {
-        RemoteCall call = S3TargetRequests.CallOf(name).With("uploadId", upload);
+        RemoteCall call = S3TargetRequests.CallOf(name).With("uploadId", upload).WithCondition(name);
         if (row.Checksum is { Type: ChecksumType.ChecksumFullObject } whole)
             call = call.WithChecksum(whole).WithHeader("x-amz-checksum-type", ChecksumNames.Name(whole.Type));
         RemoteResponse response = await WriteXmlAsync(

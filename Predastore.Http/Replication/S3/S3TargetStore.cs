@@ -6,6 +6,7 @@ using Predastore.Actors.Replication.S3;
 using Predastore.Http.Outbound;
 using Predastore.Http.Protocol;
 using Predastore.Http.Remotes;
+using Predastore.Http.Settings;
 using Predastore.Shards.Crypto;
 
 namespace Predastore.Http.Replication.S3;
@@ -69,14 +70,15 @@ public sealed partial class S3TargetStore : IS3TargetStore
         if (responses.FirstOrDefault(response => IsBusy(response) || response.Status == 500) is { } busy)
             throw Unusable(busy, $"read the settings of the bucket {bucket}");
 
-        // Only a Predastore names a remote in the destination, also behind a proxy that hides its name.
+        // A proxy may hide the name of the server. But only a Predastore sends that header, or names a remote in a rule.
+        isPredastore |= responses[2][ReplicationDocument.Header] is { Length: > 0 };
         bool namesRemote = responses[2].Document?.All("Rule").Any(rule => rule["Destination"]?.TextOf("Bucket") is { } arn
             && arn.StartsWith("arn:aws:s3:::", StringComparison.Ordinal) && arn.Contains('/')) == true;
         return new S3TargetBucket(
             IsEnabled(responses[0], "Status", "s3:GetBucketVersioning"),
             IsEnabled(responses[1], "ObjectLockEnabled", "s3:GetBucketObjectLockConfiguration"),
             !responses[3].IsUnsupported,
-            namesRemote || (isPredastore && responses[2].Status == 403));
+            namesRemote || (isPredastore && (responses[2].Status == 403 || responses[2].Document?["Rule"] is not null)));
 
         bool IsEnabled(RemoteResponse response, string element, string permission)
             => response.IsOk || response.IsUnsupported || response.Status == 404
@@ -126,6 +128,7 @@ public sealed partial class S3TargetStore : IS3TargetStore
 
     private static Rejection ObjectionOf(RemoteResponse response) => response switch
     {
+        { Status: 412 } or { Code: "ConditionalRequestConflict" or "NoSuchKey" } => Rejection.Condition,
         { Code: "InvalidStorageClass" } => Rejection.StorageClass,
         { Code: "BadDigest" or "InvalidDigest" or "XAmzContentChecksumMismatch" } => Rejection.Digest,
         { Code: "MetadataTooLarge" } => Rejection.MetadataSize,

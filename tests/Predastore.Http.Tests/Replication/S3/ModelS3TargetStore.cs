@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
+using Predastore.Actors.Replication;
 using Predastore.Actors.Replication.S3;
 
 namespace Predastore.Http.Tests.Replication.S3;
@@ -25,6 +26,14 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         = (row, _) => row.InnerSeal is not null || row.Attributes?.SseS3 == true;
 
     public bool WantsEqualParts { get; set; }
+
+    /// <summary>Whether a precondition holds, given the current ETag or "". By default it ignores them.</summary>
+    public Func<string, string, bool> Meets { get; set; } = (_, _) => true;
+
+    /// <summary>True to fail the next write or deletion with 504, and keep it in <see cref="Late"/>.</summary>
+    public bool Delays { get; set; }
+
+    public Action? Late { get; private set; }
 
     /// <summary>Oldest first.</summary>
     public List<Stored> Versions { get; } = [];
@@ -96,7 +105,11 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
     {
         Admit(row);
         byte[] bytes = await BytesAsync(whole, body);
-        return await CallAsync("put", () => Add(name.Key, row, bytes, EtagOf(bytes)));
+        return await CallAsync("put", () =>
+        {
+            RequireCondition(name);
+            return Add(name.Key, row, bytes, EtagOf(bytes));
+        });
     }
 
     public Task<string> BeginAsync(S3TargetObjectName name, VersionRow row, CancellationToken cancel) => CallAsync("begin", () =>
@@ -126,6 +139,7 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
             throw new S3TargetRefusalException(
                 ReplicationFaultKind.Unsupported, "The parts differ.")
             { Rejection = Rejection.Parts };
+        RequireCondition(name);
         Assert.True(Uploads.Remove(upload, out var begun));
         byte[][] bytes = [.. parts.Select(part => begun.Parts[part.Number])];
         Assert.Equal(parts.Select(part => part.Etag), bytes.Select(part => EtagOf(part)));
@@ -192,6 +206,12 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
         => row.Retention?.UntilMs > time.GetUtcNow().ToUnixTimeMilliseconds()
             && !(bypasses && row.Retention.Mode == LockMode.LockGovernance);
 
+    private void RequireCondition(S3TargetObjectName name)
+    {
+        if (name.Replaces is { } wanted && !Meets(wanted, Find(name)?.Row.Etag ?? ""))
+            throw new S3TargetRefusalException(ReplicationFaultKind.Unreachable, "412") { Rejection = Rejection.Condition };
+    }
+
     private Stored? Find(S3TargetObjectName name)
         => Of(StoredKey(name.Key)).FindLast(one => one.Row.ForeignId == (name.Id ?? one.Row.ForeignId));
 
@@ -199,6 +219,12 @@ internal sealed class ModelS3TargetStore(TimeProvider time) : IS3TargetStore
     {
         await Step($"before {what}");
         Calls.Add(what);
+        if (Delays && (what is "put" or "delete"))
+        {
+            (Delays, Late) = (false, () => act());
+            throw new ReplicationException(ReplicationFaultKind.Unreachable, "504");
+        }
+
         T result = act();
         await Step($"after {what}");
         return result;

@@ -188,7 +188,7 @@ public sealed partial class S3TargetSpecs : IDisposable
         await _source.PutAsync("k", ["2"], new VersionRow { Checksum = sum });
         await _source.PassAsync();
 
-        Assert.Equal(("1 2", 5), (Texts(), tries));
+        Assert.Equal(("1 2", 6), (Texts(), tries));
         Assert.Equal(["k: checksum header:x-amz-storage-class", "k: checksum"], await _source.DroppedAsync());
 
         static S3TargetRefusalException Refusal(Rejection rejection)

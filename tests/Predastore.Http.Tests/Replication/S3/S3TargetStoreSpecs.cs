@@ -151,15 +151,17 @@ public sealed class S3TargetStoreSpecs : IAsyncLifetime, IDisposable
         await RequireRefusalAsync(fault, words);
     }
 
-    [Fact]
-    public async Task Test_should_refuse_a_missing_bucket_and_one_that_replicates_too()
+    [Theory]
+    [InlineData("arn:aws:s3:::far/source")]
+    [InlineData("arn:minio:replication::far:source")]
+    public async Task Test_should_refuse_a_missing_bucket_and_one_that_replicates_too(string destination)
     {
         using var back = new S3TargetSource(_there.Store, _target);
         await back.LinkAsync(deletes: true, "source");
         var update = new UpdateBucket { Name = _target };
         update.PutDocuments["replication"] = Google.Protobuf.ByteString.CopyFromUtf8(
             "<ReplicationConfiguration><Role>r</Role><Rule><Status>Enabled</Status><Prefix></Prefix>"
-            + "<Destination><Bucket>arn:aws:s3:::far/source</Bucket></Destination></Rule></ReplicationConfiguration>");
+            + $"<Destination><Bucket>{destination}</Bucket></Destination></Rule></ReplicationConfiguration>");
         await _there.Store.ExecuteAsync(new Command { UpdateBucket = update }, default);
         await RequireRefusalAsync(ReplicationFaultKind.TwoWay, "s3d admin remote accept");
 
