@@ -433,4 +433,13 @@ public static class Feature
 
     /// <summary>The problem log records that a problem has grown, and which alert targets know it.</summary>
     public const uint ProblemGrowth = 7;
+
+    /// <summary>The recovery point of a site counts the backlog of a deleted bucket until the standby has deleted it.</summary>
+    public const uint DroppedBacklogs = 7;
+
+    /// <summary>Until the rejoin, a new primary remembers how the settings that it changes were at the failover.</summary>
+    public const uint SettingBases = 7;
+
+    /// <summary>A rejoin keeps a KMS key of the former primary beside the key of the same name, and reads try both.</summary>
+    public const uint TwinKmsKeys = 7;
 }

@@ -194,7 +194,8 @@ internal sealed class RejoinBatch(
         return delivered;
     }
 
-    // The keyrings of the sites may differ by now. If this site cannot unwrap the new key, the primary's copy replaces its own.
+    // The primary has this site's KMS keys by now, except below feature level 7 and with a Vault of its own. Then it wraps the
+    // key anew, and if this site cannot unwrap that, the primary's copy replaces its own.
     private async Task<bool> RewrapKmsKeyAsync(VersionRow row, Write write)
     {
         if (row.InnerSeal is not { Kind: InnerSealKind.InnerSealKms } seal)
@@ -203,10 +204,10 @@ internal sealed class RejoinBatch(
         try
         {
             InnerSeal exported = await context.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
-            var call = new SiteCall { Seal = exported };
+            var call = new SiteCall { Seal = exported, StoredKey = seal.Key };
             row.InnerSeal = (await context.CallAsync(view, call, cancel).ConfigureAwait(false)).Seal;
             bool isUsable = seal.Equals(row.InnerSeal)
-                || (view.HasSafeRejoin && await CanUnwrapAsync(row.InnerSeal).ConfigureAwait(false));
+                || (view.HasSafeRejoin && await context.CanUnwrapAsync(view, row.InnerSeal, cancel).ConfigureAwait(false));
             write.InnerKey = isUsable ? row.InnerSeal.Key : null;
             write.Note.Again |= !isUsable;
             return true;
@@ -214,19 +215,6 @@ internal sealed class RejoinBatch(
         catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
         {
             RecordFailure(write.Note, error.Error);
-            return false;
-        }
-    }
-
-    private async Task<bool> CanUnwrapAsync(InnerSeal seal)
-    {
-        try
-        {
-            await context.Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
-            return true;
-        }
-        catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
-        {
             return false;
         }
     }

@@ -19,6 +19,9 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
     /// <summary>This many report entries with the longest keys and IDs fit into one Raft log entry.</summary>
     public const int NotesMax = 64;
 
+    /// <summary>Likewise for settings, whose entries have longer texts.</summary>
+    public const int SettingNotesMax = 16;
+
     private string _problem = "";
     private bool _hasWorkLeft;
     private RejoinScope _scope;
@@ -50,6 +53,8 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
         await context.CallAsync(view, new SiteCall { Notes = new TakeNotes { Stamp = view.Result.Counters.Stamp } }, cancel)
             .ConfigureAwait(false);
         await ReportSettingsAsync().ConfigureAwait(false);
+        if (primary.Origin != view.Row.PeerOrigin)
+            await SendKmsKeysAsync(view).ConfigureAwait(false);
         var streams = new Query { ListLinks = new ListLinks() };
         await foreach (QueryResult page in context.Store.PagesAsync(streams, cancel).ConfigureAwait(false))
         {
@@ -101,14 +106,28 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
             is { Row: { Role: SiteRole.SiteFormer, HasUnconfirmed: true } } view)
         {
             SettingsPage page = view.Page.Settings;
-            using (var secrets = new SiteSecrets(context.Masters, view.Page.Remote.Secret))
-                secrets.Export(page.Items);
-
-            await context.CallAsync(view, new SiteCall { Changed = new SettingList { Items = { page.Items } } }, cancel)
-                .ConfigureAwait(false);
+            await SendAsync(view, new SettingList { Items = { page.Items } }).ConfigureAwait(false);
             var confirm = new ConfirmSettings { Mark = new SettingsMark { Series = page.Series, Number = page.Until } };
             await context.ChangeAsync(view, new ChangeSite { Confirm = confirm }, cancel).ConfigureAwait(false);
         }
+    }
+
+    // A restored primary may lack keys that it had confirmed.
+    private async Task SendKmsKeysAsync(SiteView view)
+    {
+        var query = new Query { ListIdentities = new ListIdentities { Kind = IdentityType.IdentityEncryptionKey } };
+        await foreach (QueryResult page in context.Store.PagesAsync(query, cancel).ConfigureAwait(false))
+        {
+            if (page.Identities.Count > 0)
+                await SendAsync(view, new SettingList { Items = { page.Identities.Select(Setting.Of) } }).ConfigureAwait(false);
+        }
+    }
+
+    private Task<SiteResponse> SendAsync(SiteView view, SettingList settings)
+    {
+        using (var secrets = new SiteSecrets(context.Masters, view.Page.Remote.Secret))
+            secrets.Export(settings.Items);
+        return context.CallAsync(view, new SiteCall { Changed = settings }, cancel);
     }
 
     private async Task TransferStreamAsync(SiteView view, SiteState primary, ReplicationStreamRow stream)

@@ -34,6 +34,12 @@ public sealed record SiteContext(
     /// <summary>The ID of this node.</summary>
     public string Node { get; init; } = "1";
 
+    /// <summary>
+    /// Takes away at the primary what a former primary has taken away, and returns sentences that say what has changed. It throws
+    /// <see cref="SiteException"/> if it cannot. Only the S3 gateway parses policies, so it supplies this.
+    /// </summary>
+    public required Func<RejoinedSetting, CancellationToken, Task<string>> Restrict { get; init; }
+
     internal long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     public async Task<SiteView> ReadAsync(GetSite query, CancellationToken cancel)
@@ -46,6 +52,20 @@ public sealed record SiteContext(
 
     /// <summary>A new key for the session tokens of a pair, wrapped by the master key.</summary>
     internal ByteString NewSessionKey() => Masters.WrapSecret(Entropy.Bytes(SessionKeyBytes));
+
+    /// <summary>True if this site has the KMS key that has wrapped the key of an object.</summary>
+    internal async Task<bool> CanUnwrapAsync(SiteView view, InnerSeal seal, CancellationToken cancel)
+    {
+        try
+        {
+            await Keys.ExportAsync(seal.Clone(), view.Page.Remote, cancel).ConfigureAwait(false);
+            return true;
+        }
+        catch (ReplicationException error) when (error.Error.Fault == ReplicationFaultKind.Key)
+        {
+            return false;
+        }
+    }
 
     /// <summary>Changes the site's row, unless the site epoch has changed since the view was read.</summary>
     /// <exception cref="SiteException">The state machine refuses the change.</exception>

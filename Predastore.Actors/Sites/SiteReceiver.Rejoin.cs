@@ -7,7 +7,7 @@ namespace Predastore.Actors.Sites;
 /// <content>The primary's side of a rejoin: it classifies the writes of the former primary, and keeps the report.</content>
 public sealed partial class SiteReceiver
 {
-    private const int BucketNameCharsMax = 63;
+    private const int BucketNameCharsMax = 63, RestrictionCharsMax = 2000;
 
     private async Task RejoinAsync(
         SiteView view, ReplicationKeyRow key, SiteCall call, SiteSecrets secrets, SiteResponse response, CancellationToken cancel)
@@ -23,18 +23,16 @@ public sealed partial class SiteReceiver
         }
         else if (call.Seal is { } seal)
         {
-            response.Seal = await context.Keys.ImportAsync(seal, key, cancel).ConfigureAwait(false);
+            var stored = new InnerSeal(seal) { Key = call.StoredKey };
+            response.Seal = !stored.Key.IsEmpty && await context.CanUnwrapAsync(view, stored, cancel).ConfigureAwait(false)
+                ? stored
+                : await context.Keys.ImportAsync(seal, key, cancel).ConfigureAwait(false);
         }
         else if (call.Changed is { } changed)
         {
             secrets.Import(changed.Items);
-            foreach (Setting[] batch in changed.Items.Chunk(RejoinPass.NotesMax))
-            {
-                SitePage found =
-                    (await context.ReadAsync(new GetSite { Compare = { batch } }, cancel).ConfigureAwait(false)).Page;
-                var takeNotes = new TakeNotes { Items = { found.Notes }, Scans = { found.Scans } };
-                await context.ChangeAsync(view, new ChangeSite { Notes = takeNotes }, cancel).ConfigureAwait(false);
-            }
+            foreach (Setting[] batch in changed.Items.Chunk(RejoinPass.SettingNotesMax))
+                await MergeSettingsAsync(view, batch, changed.Items, cancel).ConfigureAwait(false);
         }
         else if (call.Judge.Bucket is { } formerBucket)
         {
@@ -45,6 +43,26 @@ public sealed partial class SiteReceiver
                 response.LostAndFound =
                     RejoinPass.SummaryOf(await LostAndFoundAsync(view, formerBucket, cancel).ConfigureAwait(false));
         }
+    }
+
+    // The former primary forgets a change only after this, so its restrictions are in force before they could be overwritten.
+    private async Task MergeSettingsAsync(SiteView view, Setting[] batch, IReadOnlyList<Setting> all, CancellationToken cancel)
+    {
+        var notes = new TakeNotes();
+        foreach (Setting setting in batch)
+        {
+            SitePage found = (await context.ReadAsync(new GetSite { Compare = { setting } }, cancel).ConfigureAwait(false)).Page;
+            if (found.Notes is not [var note])
+                continue;
+            string done = await context.Restrict(new(found.Compared[0], all, view.Row.SinceMs), cancel).ConfigureAwait(false);
+            note.Text += done.Length == 0 ? " Nothing was changed here."
+                : done.Length <= RestrictionCharsMax ? $" {done}"
+                : $" {done[..(done.LastIndexOf(' ', RestrictionCharsMax) + 1)]}...";
+            notes.Items.Add(note);
+            notes.Scans.AddRange(found.Scans);
+        }
+
+        await context.ChangeAsync(view, new ChangeSite { Notes = notes }, cancel).ConfigureAwait(false);
     }
 
     // There is one lost-and-found bucket for each bucket and site epoch, so that keys, version IDs and locks can be kept. The

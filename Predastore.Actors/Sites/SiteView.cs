@@ -59,10 +59,11 @@ public sealed record SiteView(QueryResult Result, long ReadMs)
     public long? UntilMs => Row switch
     {
         { Follows: true, UntilMs: > 0 } => Row.UntilMs,
+        { HasUnconfirmed: true, DroppedNumber: > 0, DroppedSinceMs: 0 } => null,
         { Leads: true, Whole: false, Rejoin: RejoinPhase.RejoinNone }
             when !IsRestored && !IsIsolated && ObjectsRecoveryPointMs is { } objectsMs
             => Row.HasUnconfirmed && !Planted.Has(PlantedBug.SettingsNotAwaited)
-                ? Math.Min(objectsMs, Row.ChangedSinceMs)
+                ? Math.Min(Math.Min(objectsMs, Row.ChangedSinceMs), Row.DroppedNumber > 0 ? Row.DroppedSinceMs : long.MaxValue)
                 : objectsMs,
         _ => null,
     };

@@ -16,6 +16,9 @@ internal sealed record Creations(
 {
     private const int NamedMax = 20;
 
+    /// <summary>The remotes of running migrations. Only an administrator can tell whether those may continue.</summary>
+    public IReadOnlyList<string> Sources { get; init; } = [];
+
     /// <summary>The number of those that <see cref="Revocation"/> can revoke.</summary>
     public int Count => Keys.Count + Remotes.Count + ReplicationKeys.Count;
 
@@ -31,9 +34,22 @@ internal sealed record Creations(
         ReplicationKeyRow[] issued =
             [.. (await AskAsync(new() { ListLinkKeys = new() })).Links.Keys.Where(one => isTheirs(one.Creators))];
         string? site = remotes.Length == 0 ? null : (await AskAsync(new() { GetSite = new() })).Site?.Row?.Remote;
+        HashSet<string> sources = [];
+        if (remotes.Length > 0)
+        {
+            await foreach (QueryResult page in new Query { ListMoves = new() }.PagesAsync(AskAsync))
+            {
+                sources.UnionWith(
+                    page.Moves.Moves.Where(one => one.Move.Phase <= MigrationPhase.CutOver).Select(one => one.Move.Remote));
+            }
+        }
+
         return new(
             keys, [.. remotes.Where(one => one.Allows.Count > 0)], [.. issued.Where(one => one.Buckets.Count > 0)],
-            Array.Exists(issued, one => one.Site) || Array.Exists(remotes, one => one.Name == site));
+            Array.Exists(issued, one => one.Site) || Array.Exists(remotes, one => one.Name == site))
+        {
+            Sources = [.. remotes.Select(one => one.Name).Where(sources.Contains)],
+        };
 
         Task<QueryResult> AskAsync(Query query) => gate.Store.QueryAsync(query, cancel);
     }
@@ -86,6 +102,7 @@ internal sealed record Creations(
             .. Keys.Count > NamedMax ? [$"{Keys.Count - NamedMax} more keys"] : (string[])[],
             .. Remotes.Select(remote => $"the remote {remote.Name} at {remote.Address}"),
             .. ReplicationKeys.Select(key => $"the replication key {key.Name}"),
+            .. Sources.Select(name => $"the migration source {name}"),
             .. HasSite ? ["the connection to another site"] : (string[])[],
         ]);
     }

@@ -46,6 +46,9 @@ internal sealed record IamCaller(
     /// <summary>True if a client has asked for a change, and will take a success to mean that it is in force.</summary>
     public bool ExpectsChange { get; init; }
 
+    /// <summary>A revocation leaves alone the keys that were created before this time.</summary>
+    public long RevokesFromMs { get; init; }
+
     /// <summary>The store itself. Its changes get no audit row if the name is empty.</summary>
     public static IamCaller OfStore(string account, string name)
         => new(PolicyPrincipal.Root(account), account, name, "", "", new RequestKeys())

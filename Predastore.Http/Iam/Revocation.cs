@@ -1,3 +1,4 @@
+using System.Xml.Linq;
 using Predastore.Actors.Metadata;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests;
@@ -22,6 +23,10 @@ internal sealed class Revocation
 
     private readonly List<string> _remarks = [];
     private bool _hasBegun;
+
+    /// <summary>The sentences of <see cref="EndAsync"/>, from the result of a call that returns nothing else.</summary>
+    public static IEnumerable<string> RemarksOf(object?[] content)
+        => content.OfType<XElement>().Elements().Select(one => one.Value);
 
     /// <summary>Enables the keys that were disabled with a key or user. The caller needs the permission for each.</summary>
     public static async Task UndoAsync(IamCall call, IdentityRow creator)
@@ -48,14 +53,14 @@ internal sealed class Revocation
         bool affectsOthers = found.Count > found.Keys.Count(key => call.Revoked.Exists(one => one.Owner == key.Owner));
 
         // An import carries out what was decided at its source.
-        if (!call.Caller.CopiesPolicies && (found.HasSite || (affectsOthers && decision is null)))
+        if (!call.Caller.CopiesPolicies && (found.HasSite || found.Sources.Count > 0 || (affectsOthers && decision is null)))
         {
             IdentityRow removed = call.Revoked[^1];
             string kind = removed.Kind == IdentityType.IdentityKey ? "key" : "user";
             throw IamError.DeleteConflict(
                 $"The {kind} {removed.Name} has created {await found.DescribeAsync(call)}, and could still use them. Nothing was "
                 + $"changed. Choose whether to revoke or keep them, with 's3d admin {kind} remove --created revoke|keep' or in "
-                + $"the console.{(found.HasSite ? $" {OfSite}" : "")}");
+                + string.Join(' ', ["the console.", .. WhatStays(found)]));
         }
 
         _hasBegun = true;
@@ -81,12 +86,16 @@ internal sealed class Revocation
             found = await scope.FindAsync(call);
         }
 
-        if (found.HasSite)
-            _remarks.Add(OfSite);
+        _remarks.AddRange(WhatStays(found));
         if (scope.Spared is { } own)
             _remarks.Add($"Your own key {own.Id} was created with the revoked one. It stays, with all that it has created.");
         return isAdminCall && _remarks.Count > 0 ? [IamXml.List("Remarks", _remarks, remark => remark)] : [];
     }
+
+    private static IEnumerable<string> WhatStays(Creations found) => found.Sources
+        .Select(name => $"A migration takes objects, users and settings from the remote {name}. Cancel it, or check the remote "
+            + "and set it again with 's3d admin remote set'.")
+        .Concat(found.HasSite ? [OfSite] : []);
 
     private static async Task ChangeAsync(IamCall call, List<IdentityRow> keys, Action<IamCall, IdentityRow> change)
     {
@@ -131,14 +140,15 @@ internal sealed class Revocation
 
     /// <param name="Revoked">The keys and users whose creations are revoked.</param>
     /// <param name="Spared">The caller's own key, if it is among those.</param>
-    private sealed record Scope(List<IdentityRow> Revoked, IdentityRow? Spared)
+    /// <param name="FromMs">See <see cref="IamCaller.RevokesFromMs"/>.</param>
+    private sealed record Scope(List<IdentityRow> Revoked, IdentityRow? Spared, long FromMs)
     {
         /// <summary>Null if the call revokes no creations.</summary>
         public static async Task<Scope?> OfAsync(IamCall call, CancellationToken cancel)
         {
             if (call.Revoked.Count == 0 || call[Parameter] == Keep || call.Gate.Store.FeatureLevel < Feature.Creators)
                 return null;
-            var scope = new Scope(call.Revoked, Spared: null);
+            var scope = new Scope(call.Revoked, Spared: null, call.Caller.RevokesFromMs);
             IdentityRow? own = await Creators.KeyOfAsync(call.Gate, call.Caller.Key, cancel);
             return IsRotation(call, own) ? null
                 : own is null || scope.CreatorAmong(own.Creators) is null || scope.IsRevoked(own) ? scope
@@ -153,7 +163,7 @@ internal sealed class Revocation
         public async Task<Creations> FindAsync(IamCall call)
         {
             Creations found = await Creations.FindAsync(call.Gate, creators => CreatorAmong(creators) is not null, call.Cancel);
-            found.Keys.RemoveAll(key => key.Id == Spared?.Id || IsRevoked(key));
+            found.Keys.RemoveAll(key => key.Id == Spared?.Id || IsRevoked(key) || key.CreatedMs < FromMs);
             return found;
         }
 

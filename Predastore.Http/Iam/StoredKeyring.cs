@@ -41,10 +41,16 @@ internal sealed class StoredKeyring(Gate gate) : IKeyring
     /// <inheritdoc/>
     public async Task<InnerKey> UnwrapAsync(string name, ReadOnlyMemory<byte> wrapped, ReadOnlyMemory<byte> context, CancellationToken cancel)
     {
-        IdentityRow row = await FindAsync(name, cancel) ?? throw NotFound(name);
-        return Use(row, secret => InnerKey.TryUnwrap(wrapped.Span, secret, PurposeOf(context)))
-            ?? throw new StoreException(StoreFailure.Damaged, "The object's data key cannot be "
-                + $"decrypted with the KMS key {name}.");
+        IdentityRow? row = await FindAsync(name, cancel);
+        return (row is null ? null : TryUnwrap(row))
+            ?? await TwinKeys.OfAsync(gate.Store, name, cancel).Select(TryUnwrap)
+                .FirstOrDefaultAsync(key => key is not null, cancel)
+            ?? throw (row is null
+                ? NotFound(name)
+                : new StoreException(
+                    StoreFailure.Damaged, $"The object's data key cannot be decrypted with the KMS key {name}."));
+
+        InnerKey? TryUnwrap(IdentityRow key) => Use(key, secret => InnerKey.TryUnwrap(wrapped.Span, secret, PurposeOf(context)));
     }
 
     private static string PurposeOf(ReadOnlyMemory<byte> context) => Purpose + Convert.ToHexStringLower(SHA256.HashData(context.Span));

@@ -108,6 +108,10 @@ internal static class PolicyPrincipals
         return [.. shown.WrittenSpan, .. text[copied..]];
     }
 
+    /// <summary>The ids for a policy with statements of two. Where both name an ARN, the first decides.</summary>
+    public static PrincipalIds Union(PrincipalIds? first, PrincipalIds? second)
+        => new() { Items = { (first?.Items ?? []).UnionBy(second?.Items ?? [], item => item.Name) } };
+
     /// <summary>A role as the resource of a request to assume it.</summary>
     public static AccessTarget TargetOf(IdentityRow role) => new()
     {

@@ -29,5 +29,6 @@ public sealed record SiteOptions(IReplicationStore Store, Func<IReadOnlyDictiona
             Facts = Facts,
             Node = Node.ToString(CultureInfo.InvariantCulture),
             Administrator = Administrator,
+            Restrict = new RejoinedSettings(gate).RestrictAsync,
         };
 }

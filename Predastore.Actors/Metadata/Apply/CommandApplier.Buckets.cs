@@ -129,6 +129,7 @@ internal sealed partial class CommandApplier
 
         ForgetUsage(row);
         _migration.OnBucketDeleted(row);
+        _sites.OnBucketDeleted(row);
         _replication.OnBucketDeleted(row);
         _rows.DeleteBucket(row);
         _rows.Counters().Buckets--;

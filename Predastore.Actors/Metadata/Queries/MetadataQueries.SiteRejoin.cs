@@ -1,9 +1,11 @@
+using Predastore.Actors.Metadata.Storage;
+
 namespace Predastore.Actors.Metadata.Queries;
 
 /// <content>
 /// The primary's verdicts on the changes that a former primary has not sent. Clients have used the primary since the failover, so
 /// its state prevails. Invariant: a version that cannot be merged goes to lost and found, unless a client of the primary has
-/// deleted that very version. Deletions and changes of settings are only reported.
+/// deleted that very version. Deletions are only reported. The gateway applies the restrictions among the settings.
 /// </content>
 public sealed partial class MetadataQueries
 {
@@ -82,10 +84,14 @@ public sealed partial class MetadataQueries
         if (ours is { Gone: false, Bucket: { } bucket } && !Equals(bucket.Uid, theirs.Bucket.Uid))
             page.Scans.Add(bucket.Name);
 
+        if (_rows.View.Get(KeySchema.SettingBase(theirs)) is { } basis)
+            theirs = SettingRebase.Of(theirs, Setting.Parser.ParseFrom(basis), ours);
+        page.Compared.Add(theirs);
         bool isRevoked = ours is { Gone: false, Identity: { Kind: IdentityType.IdentityKey, Inactive: false } }
             && (theirs.Gone || theirs.Identity.Inactive || theirs.Identity.Secret != ours.Identity.Secret);
         isRevoked |= ours is { Gone: false, Identity.Inactive: false }
-            && theirs.Identity is { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup };
+            && theirs is { Identity: { Inactive: true, Kind: IdentityType.IdentityUser or IdentityType.IdentityGroup } }
+                or { Gone: true, Identity.Kind: IdentityType.IdentityUser };
         page.Notes.Add(new SiteNote
         {
             Kind = isRevoked ? SiteNoteKind.SiteNoteRevokedKey : SiteNoteKind.SiteNoteSetting,
@@ -93,7 +99,7 @@ public sealed partial class MetadataQueries
             Key = TitleOf(ours.Gone ? theirs : ours),
             Text = (isRevoked, theirs.Gone, ours.Gone) switch
             {
-                (true, _, _) => "The former primary has revoked it, but it still works. Revoke it again.",
+                (true, _, _) => "The former primary has revoked it.",
                 (_, true, _) => "The former primary has deleted it, and the primary still has it.",
                 (_, _, true) => "Only the former primary has it.",
                 _ => "The former primary has changed it, and the primary has a different value.",

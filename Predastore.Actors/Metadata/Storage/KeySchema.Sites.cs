@@ -12,6 +12,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// A3 bucket 8                                       suspended rules  -> BucketLinks
 /// A4 bucket 8                                       dropped bucket   -> DroppedRow
 /// A5 group 1, bucket, 00, key*, slot 12             note of a rejoin -> SiteNote
+/// A6 key of a setting                               its base         -> Setting before its first change since a failover
 /// </code>
 /// </content>
 public static partial class KeySchema
@@ -22,6 +23,7 @@ public static partial class KeySchema
     internal const byte SuspendedRulesTable = 0xA3;
     internal const byte DroppedTable = 0xA4;
     internal const byte SiteNoteTable = 0xA5;
+    internal const byte SettingBaseTable = 0xA6;
 
     /// <summary>The row of the site.</summary>
     public static byte[] Site { get; } = [MetaTable, 7];
@@ -31,6 +33,8 @@ public static partial class KeySchema
     internal static byte[] Staged(uint piece) => [StagedTable, .. BytesOf(piece)];
 
     internal static byte[] SettingNumber(Setting setting) => [SettingNumberTable, .. Of(setting)];
+
+    internal static byte[] SettingBase(Setting setting) => [SettingBaseTable, .. Of(setting)];
 
     internal static byte[] Of(Setting setting) => setting.WhatCase switch
     {

@@ -6,8 +6,8 @@ namespace Predastore.Http.Admin.Sites;
 
 /// <summary>What a rejoin did with the changes that the former primary had not replicated.</summary>
 /// <param name="Done">False while the rejoin runs.</param>
-/// <param name="RevokedKeys">Access keys that the former primary had revoked, and that still work.</param>
-/// <param name="Settings">Its other changes to settings. None of them is applied.</param>
+/// <param name="RevokedKeys">Access keys, users and groups that the former primary had revoked. They are now disabled.</param>
+/// <param name="Settings">Its other changes to settings. Only their restrictions are applied.</param>
 /// <param name="Merged">Versions that were merged into the primary.</param>
 /// <param name="Arrived">Deletions that the primary already had.</param>
 /// <param name="LostAndFound">Versions that could not be merged, and were copied to a lost-and-found bucket.</param>

@@ -67,7 +67,7 @@ public sealed class SafeRejoinSpecs : SitePairSpecs
     public async Task Write_should_go_to_another_bucket_if_the_primary_has_created_lost_and_found_anew()
     {
         await DivergeAsync(more: () => PutWithKms("new"));
-        West.Store.Keyring = null;
+        (West.Store.Keyring, West.Store.UnknownKey) = (null, "east's");
         await East.RoundAsync();
         string first = West.Buckets[^1];
         Assert.Equal((SiteRole.SiteFormer, LostWrites[0]), (East.Role, East.Text(first, "k")));
@@ -90,6 +90,7 @@ public sealed class SafeRejoinSpecs : SitePairSpecs
     {
         await DivergeAsync(more: () => PutWithKms(bucket));
         (West.Store.Keyring, East.Store.UnknownKey) = ("west's", isShared ? null : "west's");
+        West.Store.UnknownKey = "east's";
 
         await _pair.RunAsync(withObjects: false);
         Assert.Equal(isShared ? ["west's"] : [], InnerKeys());

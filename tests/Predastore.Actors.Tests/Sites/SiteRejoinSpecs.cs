@@ -90,7 +90,7 @@ public sealed class SiteRejoinSpecs : SitePairSpecs
         var seal = new InnerSeal { Kind = InnerSealKind.InnerSealKms, Key = ByteString.CopyFromUtf8("east's"), KeyId = "k" };
         East.Put("b", "k", new string('x', 40), row => row.InnerSeal = seal);
         await West.Control.PromoteAsync(default);
-        West.Store.Keyring = null;
+        (West.Store.Keyring, West.Store.UnknownKey) = (null, "east's");
         _pair.Cut(false);
 
         Assert.Empty(await _pair.RejoinAsync());

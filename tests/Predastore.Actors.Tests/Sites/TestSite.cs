@@ -29,6 +29,11 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
         {
             Administrator = "root",
             Facts = () => Facts,
+            Restrict = (change, _) =>
+            {
+                Rejoined.Add(change.Setting);
+                return Task.FromResult("");
+            },
         };
         (Sender, Control) = (new SiteSender(Parts), new SiteControl(Parts));
     }
@@ -42,6 +47,9 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     public InlineStore Store { get; }
 
     public SiteContext Parts { get; }
+
+    /// <summary>The settings whose restrictions a gateway would have applied.</summary>
+    public List<Setting> Rejoined { get; } = [];
 
     public SiteSender Sender { get; }
 

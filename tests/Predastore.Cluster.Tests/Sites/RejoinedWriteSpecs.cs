@@ -37,7 +37,39 @@ public sealed class RejoinedWriteSpecs(ITestOutputHelper output)
         Assert.Equal("small", await old.S3.TextAsync(found, "inline"));
         Assert.Equal(large, await old.S3.TextAsync(found, "shards"));
         Assert.Equal(large, await old.S3.TextAsync(Plain, "merged"));
-
-        static void WithKms(PutObjectRequest put) => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS;
     });
+
+    [Fact]
+    public Task Rejoin_should_keep_both_kms_keys_of_one_name_and_apply_a_revocation()
+        => TwoSites.RunAsync(ClusterShape.One, output, async sites =>
+    {
+        (Site old, Site now) = (sites.Here, sites.There);
+        await sites.JoinAsync();
+        await old.BucketAsync(Plain, versioned: false);
+        (string id, string secret) = await old.UserAsync("ann", "s3:*", "*");
+        await TwoSites.CaughtUpAsync(now);
+        await now.KillAsync();
+        await old.S3.WriteAsync(Plain, "before", "old key", WithKms);
+        await old.AdminAsync($"key disable --id {id}");
+        await old.KillAsync();
+        await now.StartAsync();
+        await now.AdminAsync("site promote --yes");
+        await now.S3.WriteAsync(Plain, "after", "new key", WithKms);
+
+        await old.StartAsync();
+        Assert.Contains("It is disabled here too.", await now.AdminAsync("site rejoin"), StringComparison.Ordinal);
+        await TwoSites.CaughtUpAsync(old);
+
+        foreach (Site site in new[] { old, now })
+        {
+            Assert.Contains("aws/s3~", await site.AdminAsync("encryption-key list"), StringComparison.Ordinal);
+            Assert.Equal("old key", await site.S3.TextAsync(Plain, "before"));
+            Assert.Equal("new key", await site.S3.TextAsync(Plain, "after"));
+            using var ann = new AmazonS3Client(id, secret, (AmazonS3Config)site.S3.Config);
+            Assert.Equal(
+                "InvalidAccessKeyId", (await Assert.ThrowsAsync<AmazonS3Exception>(() => ann.ListBucketsAsync())).ErrorCode);
+        }
+    });
+
+    private static void WithKms(PutObjectRequest put) => put.ServerSideEncryptionMethod = ServerSideEncryptionMethod.AWSKMS;
 }

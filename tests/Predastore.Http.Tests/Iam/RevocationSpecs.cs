@@ -99,6 +99,19 @@ public sealed class RevocationSpecs : IAsyncLifetime
         Assert.Contains("site leave", refusal.Body);
     }
 
+    [Fact]
+    public async Task Removal_should_be_refused_while_a_migration_from_the_remote_runs()
+    {
+        await MustAsync(Ann, SetRemote);
+        var start = new ChangeMove { Bucket = await _door.Door.BucketAsync(), Start = "far" };
+        Assert.Equal(ResultCode.ResultOk, (await _door.Door.Store.ExecuteAsync(new() { ChangeMove = start }, default)).Code);
+
+        RawAnswer refusal = await _door.Request(WireDoor.Main, "RemoveUser UserName=ann Created=revoke").SendAsync();
+
+        Assert.Equal((409, Works), (refusal.Status, await _door.ListAsync(Ann)));
+        Assert.Contains("the migration source far", refusal.Body);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

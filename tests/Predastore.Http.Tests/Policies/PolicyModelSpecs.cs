@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using CsCheck;
+using Google.Protobuf;
 using Predastore.Http.Policies;
+using Predastore.Http.Sites;
 using Predastore.Testing;
 using Xunit.Abstractions;
 
@@ -64,6 +66,49 @@ public sealed class PolicyModelSpecs(ITestOutputHelper output)
             iter: 4_000, threads: 1);
         output.WriteLine($"{samples} requests, {allowed} allowed");
         Assert.InRange(allowed, samples / 10, samples * 9 / 10);
+    }
+
+    [Fact]
+    public void Common_policy_of_a_rejoin_should_allow_only_what_both_texts_allow()
+    {
+        int allowed = 0;
+        Gen.Int.Seeded().Sample(
+            seed =>
+            {
+                var random = new Random(seed);
+                bool isBucket = random.Next(2) == 0;
+                JsonObject first = PolicyOf(random, isBucket), second = PolicyOf(random, isBucket);
+
+                // The second text has statements of the first, some with one member changed.
+                foreach (JsonObject statement in first["Statement"]!.AsArray().Select(one => one!.DeepClone().AsObject()))
+                {
+                    string member = OneOf(random, "Action", "Resource", "Condition", "none");
+                    if (StatementOf(random, isBucket)[member] is { } other && !statement.ContainsKey("Not" + member))
+                        statement[member] = other.DeepClone();
+                    second["Statement"]!.AsArray().Add(statement);
+                }
+
+                PolicyKind kind = isBucket ? PolicyKind.Bucket : PolicyKind.Identity;
+                ByteString ours = ByteString.CopyFromUtf8(first.ToJsonString());
+                ByteString theirs = ByteString.CopyFromUtf8(second.ToJsonString());
+                (ours, theirs) = random.Next(2) == 0 ? (ours, theirs) : (theirs, ours);
+                ByteString common = CommonPolicy.Of(ours, theirs, kind);
+                Assert.NotEqual(CommonPolicy.DenyAll(kind), common);
+                Assert.Equal(common, CommonPolicy.Of(common, theirs, kind));
+                for (int request = 0; request < 10; request++)
+                {
+                    ModelCase it = CaseOf(random);
+                    bool Allows(ByteString text) => PolicyModel.IsAllowed(isBucket
+                        ? it with { Bucket = text.IsEmpty ? null : text.ToStringUtf8() }
+                        : it with { Identity = text.IsEmpty ? [] : [text.ToStringUtf8()] });
+                    if (!Allows(common))
+                        continue;
+                    allowed += Allows(ByteString.Empty) ? 0 : 1;
+                    Assert.True(Allows(ours) && Allows(theirs), $"{common.ToStringUtf8()}\n{first}\n{second}\n{Describe(it)}");
+                }
+            },
+            iter: 1_000, threads: 1);
+        Assert.InRange(allowed, 10, int.MaxValue);
     }
 
     private static Policy Compile(string text, PolicyKind kind) => Policy.Compile(PolicyDocument.Parse(Encoding.UTF8.GetBytes(text), kind), kind.ToString(), PolicyCases.Home);

@@ -9,10 +9,8 @@ internal static class AllowedOutcomes
     public static readonly KnownLimit ForgottenDeletion = new("forgotten-deletion");
     public static readonly KnownLimit ChangedAtTarget = new("changed-at-target");
     public static readonly KnownLimit RetentionStillRuns = new("retention-still-runs");
-    public static readonly KnownLimit DeletedBucket = new("deleted-bucket");
     public static readonly KnownLimit MergePending = new("merge-pending");
     public static readonly KnownLimit RestoredSiteUndeletes = new("restored-site-undeletes");
     public static readonly KnownLimit RejoinRepeats = new("rejoin-repeats");
-    public static readonly KnownLimit AlarmAfterNewKey = new("alarm-after-new-key");
     public static readonly KnownLimit KeyTakenOver = new("key-taken-over");
 }

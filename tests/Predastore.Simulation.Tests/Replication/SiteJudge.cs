@@ -232,9 +232,7 @@ internal sealed class SiteJudge(SimCluster east, SimCluster west)
             bool isAllowed = DiffersAfterRestore.Allows(IsForked(slot))
                 || RetentionStillRuns.Allows(copy?.AwaitsRetentionOf(states[last..]) == true)
                 || MergePending.Allows(
-                    last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot))
-                || DeletedBucket.Allows(!IsIn(states[last], primary.Rows.Bucket(slot.Bucket))
-                    && (copy is null || states[last].AckedMs >= standby.Rows.Site()!.UntilMs));
+                    last < states.Length - 1 && copy?.Core == states[last].Core && HasOwnChanges(standby, slot));
             if (!isAllowed)
                 return $"{slot} was {states[last]}, and the standby has {copy}";
         }

@@ -134,6 +134,7 @@ internal sealed class SiteSimulation : TwoClusters
             remote => new SimPeer(this, node, remote.KeyId), node)
         {
             Administrator = SimClient.Owner,
+            Restrict = (_, _) => Task.FromResult(""),
         };
 
     private ByteString Wrapped(SimCluster site, string secret)

@@ -113,9 +113,7 @@ internal abstract class TwoClusters : IDisposable
         bool isAlarm = applied.Command.MarkRollback is not null
             || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };
         InvariantException.Check(
-            !isAlarm || East.Rollbacks + West.Rollbacks > 0
-                || AllowedOutcomes.AlarmAfterNewKey.Allows(
-                    applied.Command.MarkRollback is null && World.Settings.Has(ReplicationTrouble.Keys)),
+            !isAlarm || East.Rollbacks + West.Rollbacks > 0,
             $"{applied.Cluster.Name} reports a rollback, and there was none");
         if (applied.Command.ChangeHistory?.Begin is { } begun)
             _freshTokens.Add(begun.Nonce);

@@ -22,6 +22,7 @@ internal sealed class RoleEffects(ApplyContext context, ReplicationApplier repli
         (site.Origin, site.LeadsFrom, site.Inbox) = (_rows.Counters().Origin, context.Index, null);
         site.SetRole(SiteRole.SitePrimary, epoch, context.TimeMs);
         _rows.Clear(KeySchema.StagedTable);
+        _rows.Clear(KeySchema.SettingBaseTable);
         RemoveInboundSiteStreams();
         foreach (BucketRow bucket in _rows.NamedBuckets())
         {

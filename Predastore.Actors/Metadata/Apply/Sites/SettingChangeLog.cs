@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Apply.Sites;
@@ -14,6 +15,10 @@ internal sealed class SettingChangeLog(ApplyContext context)
 
     // The names of the settings that this command changes.
     private readonly List<Setting> _pending = [];
+    private List<Setting> _bases = [];
+
+    /// <summary>If this command deletes a bucket with a backlog: the recovery point of that bucket, or 0 for none.</summary>
+    public long? DroppedSinceMs { get; set; }
 
     public void Add(Setting name) => _pending.Add(name);
 
@@ -34,12 +39,30 @@ internal sealed class SettingChangeLog(ApplyContext context)
         return _pending.Count > 0;
     }
 
+    /// <summary>Call it before a command while a rejoin is due. See <see cref="Queries.SettingRebase"/>.</summary>
+    /// <param name="bucket">The bucket that it updates, if any.</param>
+    public void ReadBases(string? bucket)
+    {
+        _bases = [.. _pending.Concat(bucket is null ? [] : [Setting.OfBucket(bucket)])
+            .Where(name => _rows.View.Get(KeySchema.SettingBase(name)) is null).Select(_rows.Current)];
+
+        // A rotation of the master key would not reach it here.
+        _bases.ForEach(setting => setting.Identity?.Secret = ByteString.Empty);
+    }
+
     /// <summary>Numbers the changes of a successful command, if this site has changes of its own to send.</summary>
     public void Flush()
     {
         if (_pending.Count == 0 || _rows.Site() is not { Role: not SiteRole.SiteNone, Follows: false } site)
             return;
         Append(site, _pending);
+        _bases.ForEach(setting => _rows.Put(KeySchema.SettingBase(setting), setting));
+        if (DroppedSinceMs is { } sinceMs)
+        {
+            site.DroppedSinceMs = site.DroppedNumber > 0 ? Math.Min(site.DroppedSinceMs, sinceMs) : sinceMs;
+            site.DroppedNumber = site.Settings.Number;
+        }
+
         _rows.Put(KeySchema.Site, site);
     }
 
@@ -59,6 +82,8 @@ internal sealed class SettingChangeLog(ApplyContext context)
         Truncate(site, confirm.Mark.Number);
         (site.Confirmed, site.Whole) = (confirm.Mark.Number, false);
         site.ChangedSinceMs = Math.Max(site.ChangedSinceMs, confirm.ReadMs);
+        if (site.Confirmed >= site.DroppedNumber)
+            (site.DroppedSinceMs, site.DroppedNumber) = (0, 0);
     }
 
     /// <summary>Deletes the entries up to and including a number.</summary>
@@ -76,6 +101,8 @@ internal sealed class SettingChangeLog(ApplyContext context)
 
     private void Append(SiteRow site, List<Setting> names)
     {
+        if (!site.HasUnconfirmed)
+            (site.DroppedSinceMs, site.DroppedNumber) = (0, 0);
         site.ChangedSinceMs = site.HasUnconfirmed ? Math.Min(site.ChangedSinceMs, context.TimeMs) : context.TimeMs;
         foreach (Setting name in names)
         {

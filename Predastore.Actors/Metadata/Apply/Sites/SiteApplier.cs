@@ -69,6 +69,8 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         // Each site records for itself when an access key was last used, so a standby accepts a change of only that.
         if (command.ChangeIdentities is { } change && !ChangeLog.AddIdentities(change))
             return null;
+        if (site.Rejoin != RejoinPhase.RejoinNone && context.HasFeature(Feature.SettingBases))
+            ChangeLog.ReadBases(command.UpdateBucket?.Name);
         return isClientWrite && !site.TakesWrites ? Refuse(ResultCode.ResultReadOnly, SiteGuard.WhyReadOnly(Rows, site)) : null;
     }
 
@@ -84,6 +86,14 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
     {
         if (Rows.Site() is { Role: SiteRole.SitePrimary } site)
             Effects.AddSiteStream(site, bucket);
+    }
+
+    /// <summary>Call it while the bucket still has its streams.</summary>
+    public void OnBucketDeleted(BucketRow bucket)
+    {
+        if (context.HasFeature(Feature.DroppedBacklogs)
+            && replication.Streams.SiteStreamOf(bucket) is ({ Backlog: > 0 } or { Scanning: true }) and var stream)
+            ChangeLog.DroppedSinceMs = stream.CompleteUntilMs(context.TimeMs) ?? 0;
     }
 
     /// <summary>A command has changed a bucket as a side effect.</summary>

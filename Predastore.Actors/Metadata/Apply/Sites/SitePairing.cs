@@ -71,6 +71,7 @@ internal sealed class SitePairing(
         }
 
         (site.PeerOrigin, site.Rejoin, site.ScansAfterRejoin) = (standby.Origin, RejoinPhase.RejoinNone, false);
+        _rows.Clear(KeySchema.SettingBaseTable);
         effects.RemoveInboundSiteStreams();
         changeLog.BeginSeries(site);
         site.SetProblem("", context.TimeMs);
@@ -91,6 +92,7 @@ internal sealed class SitePairing(
         (site.Settings, site.Confirmed, site.Whole, site.Inbox, site.UntilMs) = (null, 0, false, null, 0);
         site.Noted.Clear();
         _rows.Clear(KeySchema.SiteNoteTable);
+        _rows.Clear(KeySchema.SettingBaseTable);
         suspendedRules.ResumeAll();
         if (context.HasFeature(Feature.PairSessionsEnd))
             settings.RemoveSessionKey();

@@ -93,7 +93,7 @@ internal static class SiteLines
 
     public static string Total(RejoinReport report) => string.Join(
         Environment.NewLine,
-        $"Settings changes (not applied): {report.RevokedKeys:N0} revoked keys, {report.Settings:N0} others.",
+        $"Settings changes (only restrictions are applied): {report.RevokedKeys:N0} revoked keys, {report.Settings:N0} others.",
         $"Writes: {report.Merged:N0} merged, {report.LostAndFound:N0} in lost and found, "
             + $"{report.DeletedSince:N0} since deleted on this site, "
             + $"{report.GivenUp:N0} discarded. Deletions: {report.Undone:N0} undone, {report.Arrived:N0} already replicated.",

@@ -48,7 +48,7 @@ internal static class AccessSteps
         return new Request("POST", "_", "admin/identity/change") { Body = Encoding.UTF8.GetBytes(call.ToJsonString()) };
     }
 
-    private static async Task ChangeAsync(Run run, Gateway gateway, string action, params (string, string)[] parameters)
+    public static async Task ChangeAsync(Run run, Gateway gateway, string action, params (string, string)[] parameters)
     {
         run.Log($"{action} {string.Join(' ', parameters)}");
         Request request = Identity(action, parameters);

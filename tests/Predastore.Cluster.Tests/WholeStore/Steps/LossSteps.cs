@@ -35,6 +35,7 @@ internal static class LossSteps
         Corrupt(run, hurt, beyondParity: 0);
         await gateway.ScrubAsync();
         await RequireNamesAsync(gateway, [.. lost.Select(one => $"{bucket}/{one.Key} {one.Id}")]);
+        await RequireNoCopyAsync(gateway, bucket, doomed, run.Random.Of(hurt.Key, intact.Key));
 
         await gateway.AdminAsync($"damage {remedy}");
         await gateway.HealAsync();
@@ -66,6 +67,14 @@ internal static class LossSteps
         await Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
             => await standby.SettleAsync(last.Read(bucket)) is { IsSuccess: false } missing ? $"{missing}" : null);
         return "restore --from-replica";
+    }
+
+    private static async Task RequireNoCopyAsync(Gateway gateway, string bucket, Written lost, string destination)
+    {
+        Request copy = new Request("PUT", bucket, destination)
+            .With("x-amz-copy-source", $"/{bucket}/{lost.Key}?versionId={lost.Id}");
+        Response response = await gateway.SettleAsync(copy);
+        Finding.Unless(response.Status == 400, "a copy of a lost object hides a readable one", () => $"{copy} got {response}");
     }
 
     private static async Task RequireNamesAsync(Gateway gateway, string[] expected)

@@ -27,6 +27,10 @@ internal static class PeerSteps
         {
             Seconds = 25, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby,
         },
+        new("revocation during a failover", 1, RevokeAndFailOverAsync)
+        {
+            Seconds = 25, Percent = 80, NeedsHealth = true, Fits = one => one.Peer == PeerRole.Standby,
+        },
         new("replication commands", 2, SteerAsync, "replication/pause replication/resume replication/resend replication/verify")
         {
             Fits = one => one.Peer == PeerRole.ReplicationTarget,
@@ -143,24 +147,90 @@ internal static class PeerSteps
     private static async Task<bool> FailOverAsync(Run run)
     {
         await LeaveSiteAsync(run);
+        await AwaitStandbyAsync(run);
+        await BackupSteps.KillAllAsync(run.Site);
+        await PromoteAsync(run);
+        return true;
+    }
+
+    // The primary takes access away while its standby is down, and then fails. The bucket and the user are not in the model.
+    private static async Task<bool> RevokeAndFailOverAsync(Run run)
+    {
+        await LeaveSiteAsync(run);
+        (string bucket, string user) = (await BucketSteps.CreateScratchAsync(run), run.Model.NewName("revoked"));
+        (Request listing, Func<Task> revoke) = await GrantAsync(run, bucket, user);
+        await run.Gateway.MustAsync(listing);
+        await AwaitStandbyAsync(run);
+        await BackupSteps.KillAllAsync(run.Peer!.Site);
+        await revoke();
+        await BackupSteps.KillAllAsync(run.Site);
+        await StartAsync(run.Peer);
+        await PromoteAsync(run);
+
+        await HealthyAsync(run);
+        await AwaitStandbyAsync(run);
+        foreach (Gateway site in new[] { run.Gateway, run.Peer })
+        {
+            Response response = await site.SettleAsync(listing);
+            Finding.Unless(response.Status == 403, "a rejoin brought revoked access back", () => $"{listing} got {response}");
+        }
+
+        await BucketSteps.RemoveAsync(run, bucket);
+        return true;
+    }
+
+    // Returns a request that is allowed now, and what takes that away.
+    private static async Task<(Request Listing, Func<Task> Revoke)> GrantAsync(Run run, string bucket, string user)
+    {
+        if (run.Random.Chance(30))
+        {
+            Request policy = new Request("PUT", bucket).Ask("policy").Sending($$"""
+                {"Statement": {"Effect": "Allow", "Principal": "*", "Action": "s3:ListBucket",
+                 "Resource": "arn:aws:s3:::{{bucket}}"} }
+                """);
+            await run.Gateway.MustAsync(policy);
+            return (new("GET", bucket) { Caller = Caller.Anonymous },
+                () => run.Gateway.MustAsync(new Request("DELETE", bucket).Ask("policy")));
+        }
+
+        const string Policy = "AmazonS3ReadOnlyAccess";
+        var key = new Caller($"key-{user}", $"secret-of-{user}");
+        (string, string) name = ("UserName", user), id = ("AccessKeyId", key.KeyId!);
+        await AccessSteps.ChangeAsync(
+            run, run.Gateway, "SetUser", name, id, ("SecretAccessKey", key.Secret), ("Policies.member.1", Policy));
+        (string action, (string, string)[] parameters) = run.Random.Of<(string, (string, string)[])>(
+            ("RemoveUser", [name]), ("SetKeyStatus", [id, ("Status", "Inactive")]),
+            ("DetachUserPolicy", [name, ("PolicyArn", $"arn:aws:iam::aws:policy/{Policy}")]));
+        return (new("GET", bucket) { Caller = key }, () => AccessSteps.ChangeAsync(run, run.Gateway, action, parameters));
+    }
+
+    private static Task AwaitStandbyAsync(Run run)
+    {
         DateTime lastWrite = DateTime.UtcNow;
-        await Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
+        return Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
             => await run.Peer!.ReadAdminAsync("site/status") is var status && (DateTimeOffset?)status["completeUntil"] > lastWrite
                 ? null : status.ToJsonString());
+    }
+
+    private static async Task StartAsync(Gateway gateway)
+    {
+        foreach (Member host in gateway.Site.Hosts)
+            await gateway.Site.StartAsync(host);
+        await gateway.ReadyAsync();
+    }
+
+    private static async Task PromoteAsync(Run run)
+    {
         Gateway former = run.Gateway;
-        await BackupSteps.KillAllAsync(former.Site);
         run.SwapSites();
         await run.Gateway.AdminAsync("site failover --yes");
         await run.VerifyAsync();
         former.Site.Trouble.Fault = new Fault(null, Service.None, async () =>
         {
-            foreach (Member host in former.Site.Hosts)
-                await former.Site.StartAsync(host);
-            await former.ReadyAsync();
+            await StartAsync(former);
             await run.Gateway.HealAsync();
             await run.Gateway.AdminAsync("site rejoin --timeout 55");
         });
-        return true;
     }
 
     private static Task<bool> SteerAsync(Run run)
