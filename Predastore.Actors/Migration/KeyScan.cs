@@ -65,6 +65,8 @@ internal sealed class KeyScan(MigrationMetadata metadata)
             }
         }
 
+        if (!await Guard.AdmitRemovalsAsync(source, merge, local.Versions, remote.Versions, cancel).ConfigureAwait(false))
+            return null;
         KeyRange range = KeyRange.Of(
             KeyRange.StartOf(page.Prefix, page.After),
             lastKey is null ? KeyRange.BehindAll(page.Prefix) : KeyRange.Behind(lastKey));

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Remotes;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Migration;
 
@@ -15,19 +17,28 @@ namespace Predastore.Actors.Migration;
 /// new versions, so nothing that was written after a loss ever becomes one. The test needs no stored state, so it protects a
 /// migration at any feature level, whichever release began it.
 /// </para>
+/// <para>
+/// A source that has returned to a snapshot has witnesses, but none that is newer than what it has lost. So many copied versions
+/// are removed at once only if there is such a later witness.
+/// </para>
 /// </summary>
 internal sealed class SourceGuard(MigrationMetadata metadata)
 {
-    private const int WitnessesMax = 100_000;
+    private const int WitnessesMax = 100_000, SuspiciousRemovals = 10;
     private const long MsPerSecond = 1000;
+
+    // The pause keeps the time in its text, so that any node can tell when those versions are back.
+    private const string RolledBack = "As after a rollback, the bucket there lacks all migrated versions since ";
 
     // The last witness of each migration, which usually saves the search.
     private readonly ConcurrentDictionary<ulong, ListedVersion> _witnesses = [];
 
     private enum Overlap
     {
-        /// <summary>The source has a witness, or nothing has been imported.</summary>
         Witness,
+
+        /// <summary>No version that could be a witness has been imported.</summary>
+        Empty,
 
         /// <summary>The source has all imported keys, but only with other versions.</summary>
         AllKeys,
@@ -48,6 +59,32 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
         return false;
     }
 
+    /// <summary>True if a page of a scan may remove what it removes. Otherwise the migration is paused.</summary>
+    public async Task<bool> AdmitRemovalsAsync(
+        BucketSource source, MergeListing merge, IReadOnlyList<VersionRow> rows, IReadOnlyList<ListedVersion> listed,
+        CancellationToken cancel)
+    {
+        if (!IsGuarded(source) || source.Migration.FollowsSource || merge.Mode == MergeMode.MergeCheck)
+            return true;
+        HashSet<(string, string)> removed =
+            [.. merge.Gone.Concat(merge.Found.Where(one => one.Replaces != 0)).Select(one => (one.Key, one.Id))];
+        ILookup<(string, string), ListedVersion> there = listed.ToLookup(one => (one.Key, one.Id));
+
+        // An overwrite at the source has a later time, and loses nothing.
+        List<ListedVersion> lost = [.. Imported(rows.Where(row => row.Remote is null)).Where(row
+            => removed.Contains((row.Key, row.Id)) && !there[(row.Key, row.Id)].Any(one => one.ModifiedMs >= row.ModifiedMs))];
+        if (lost.Count < SuspiciousRemovals)
+            return true;
+
+        // Clients may also have deleted older versions.
+        long fromMs = lost.Select(row => row.ModifiedMs).OrderDescending().ElementAt(SuspiciousRemovals - 1);
+        if (Recognizes(source, Imported(rows).Where(row => IsLater(source, row, fromMs)), listed)
+            || await HasLaterWitnessAsync(source, fromMs, cancel).ConfigureAwait(false))
+            return true;
+        await PauseAsync(source, $"{RolledBack}{TimeText.Clamp(fromMs):O}.", cancel).ConfigureAwait(false);
+        return false;
+    }
+
     /// <summary>Also compares the creation time, and pauses or resumes the migration. True if it may use its source.</summary>
     public async Task<bool> CheckAsync(BucketSource source, CreationTimes times, CancellationToken cancel)
     {
@@ -58,6 +95,9 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
         string? reason = createdMs != 0 && migration.SourceCreatedMs != 0 && createdMs != migration.SourceCreatedMs
             ? "The bucket there has another creation time."
             : await WhyNoWitnessAsync(source, cancel).ConfigureAwait(false);
+        if (reason is null && migration is { IsPaused: true, FollowsSource: false } && LostFromMs(migration) is { } fromMs
+            && !await HasLaterWitnessAsync(source, fromMs, cancel).ConfigureAwait(false))
+            return false;
         if (reason is not null)
         {
             await PauseAsync(source, reason, cancel).ConfigureAwait(false);
@@ -76,6 +116,14 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
 
     // Drives are recognized by their deployment ID. So is a MinIO that is emptied on purpose, where no listing removes a copy.
     private static bool IsGuarded(BucketSource source) => source is { Client.IsOnDrives: false, Migration.Reclaim: null };
+
+    // Reads and the verification may have imported writes from after the loss, so only those before the last scan count.
+    private static bool IsLater(BucketSource source, ListedVersion row, long fromMs)
+        => row.ModifiedMs >= fromMs && (row.ModifiedMs <= source.Migration.ScannedMs || fromMs > source.Migration.ScannedMs);
+
+    private static long? LostFromMs(MigrationRow migration) => migration.Error.Split(RolledBack) is [_, var rest]
+        ? DateTimeOffset.Parse(rest.Split(". ")[0], CultureInfo.InvariantCulture).ToUnixTimeMilliseconds()
+        : null;
 
     private static IEnumerable<ListedVersion> Imported(IEnumerable<VersionRow> rows)
         => rows.Where(row => Stamp.IsImported(row.Position)).Select(ListedVersion.Of);
@@ -104,8 +152,8 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
         if (migration.FollowsSource || (_witnesses.TryGetValue(migration.Move.Id, out ListedVersion? last)
             && await IsCurrentAsync(source, last, cancel).ConfigureAwait(false)))
             return null;
-        Overlap overlap = await SearchAsync(source, cancel).ConfigureAwait(false);
-        if (overlap == Overlap.Witness)
+        Overlap overlap = await SearchAsync(source, _ => true, cancel).ConfigureAwait(false);
+        if (overlap is Overlap.Witness or Overlap.Empty)
             return null;
 
         // Clients can replace all objects of a small bucket. An equal creation time alone never lets a copied key disappear.
@@ -118,15 +166,20 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
             : "The bucket there has none of the versions that were migrated from it.";
     }
 
+    private async Task<bool> HasLaterWitnessAsync(BucketSource source, long fromMs, CancellationToken cancel)
+        => (_witnesses.TryGetValue(source.Migration.Move.Id, out ListedVersion? last) && IsLater(source, last, fromMs)
+                && await IsCurrentAsync(source, last, cancel).ConfigureAwait(false))
+            || await SearchAsync(source, row => IsLater(source, row, fromMs), cancel).ConfigureAwait(false) == Overlap.Witness;
+
     // The same source has a witness on the first page, and an empty one has no second page.
-    private async Task<Overlap> SearchAsync(BucketSource source, CancellationToken cancel)
+    private async Task<Overlap> SearchAsync(BucketSource source, Func<ListedVersion, bool> counts, CancellationToken cancel)
     {
         List<ListedVersion> samples = [];
         bool hasAllKeys = true;
         for ((string? after, int limit) = ("", KeyScan.KeyPageRows); after is not null; limit = KeyScan.PageRows)
         {
             WholeKeys<VersionRow> local = await metadata.ReadRowsAsync(source, "", after, limit, cancel).ConfigureAwait(false);
-            List<ListedVersion> imported = [.. Imported(local.Versions)];
+            List<ListedVersion> imported = [.. Imported(local.Versions).Where(counts)];
             if (imported.Count == 0)
             {
                 after = local.Last;
@@ -153,7 +206,7 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
                 return Overlap.Witness;
         }
 
-        return samples.Count == 0 ? Overlap.Witness : hasAllKeys ? Overlap.AllKeys : Overlap.None;
+        return samples.Count == 0 ? Overlap.Empty : hasAllKeys ? Overlap.AllKeys : Overlap.None;
     }
 
     private static async Task<bool> IsCurrentAsync(BucketSource source, ListedVersion version, CancellationToken cancel)

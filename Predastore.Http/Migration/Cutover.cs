@@ -27,6 +27,12 @@ internal sealed class Cutover(Gate gate, MigrationNode node, MigrationCutover re
     /// <summary>Returns warnings.</summary>
     public async Task<List<string>> RunAsync(MigrationRow[] migrations, CancellationToken cancel)
     {
+        if (migrations.Length > 0 && migrations.All(migration => migration is { Cancelled: true, CutMs: 0 }))
+        {
+            throw new AdminException(
+                AdminFault.Refused, "The migration was cancelled. Nothing was compared with the source, or cut over.");
+        }
+
         MigrationRow[] copying = [.. migrations.Where(migration => migration.Move.Phase == MigrationPhase.Copying)];
         string[] unlistable =
             [.. copying.Where(migration => migration.Error.StartsWith(MigrationRow.ListingFailed, StringComparison.Ordinal))
@@ -104,7 +110,7 @@ internal sealed class Cutover(Gate gate, MigrationNode node, MigrationCutover re
         {
             // Only a MinIO supplies users, so with another source a record that names no origin is not in question.
             var follower = new IdentityFollower(gate, account, origin, caller);
-            if (!(await follower.ImportedAsync(cancel)).Exists(one => isMinio || one.Record.Description.Length > 0))
+            if (!(await follower.ImportedAsync(cancel)).Exists(one => isMinio || one.Record.Description == origin.Label))
                 continue;
             MinioImport? export = null;
             await UnlessUnreadableAsync(async () => export = isMinio

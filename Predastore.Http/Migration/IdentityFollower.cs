@@ -57,7 +57,7 @@ internal sealed class IdentityFollower(Gate gate, string account, ImportOrigin o
             _local = rows.ToDictionary(row => NameOf(row.Kind, row.Name), row => (row, records.Find(row.Kind, row.Name)));
         }
 
-        return [.. _local.Values.Where(one => one.Record is not null && origin.MayOwn(one.Record))
+        return [.. _local.Values.Where(one => one.Record is not null && origin.MayHaveSupplied(one.Record))
             .Select(one => (one.Row, one.Record!))];
     }
 
@@ -95,6 +95,14 @@ internal sealed class IdentityFollower(Gate gate, string account, ImportOrigin o
         results = [.. results.Zip(items, (result, item) => result.Outcome == ImportOutcome.Lost && GrantsAccess(item)
             ? result with { IsDisputed = true }
             : result)];
+        foreach ((ImportResult result, ImportedItem item) in results.Zip(items).ToList())
+        {
+            if (result.Outcome == ImportOutcome.Replaced
+                && item is ImportedKey { Inactive: true, MinioName: null, User: { } user }
+                && _local!.GetValueOrDefault(NameOf(item)).Row is { Inactive: false })
+                results.AddRange(await DisableAsync(user, cancel));
+        }
+
         foreach ((IdentityRow Row, IdentityRow Record)[] some in imported.Where(one => one.Row.Directory is null)
             .GroupBy(one => one.Row.Kind).OrderBy(kind => Array.IndexOf(Kinds, kind.Key))
             .SelectMany(kind => kind.Chunk(RemovalsAtOnce)))
@@ -112,6 +120,15 @@ internal sealed class IdentityFollower(Gate gate, string account, ImportOrigin o
     private static ImportResult ResultOf(IdentityRow row, ImportOutcome outcome, string reason)
         => new(row.Kind == IdentityType.IdentityKey ? "key" : Arns.NameOf(row.Kind), row.Name, outcome, reason);
 
+    // A revocation also covers what its keys and users have created.
+    private static List<ImportResult> WithRemarks(List<ImportResult> results, object?[] content)
+    {
+        int first = results.FindIndex(result => result.Outcome == ImportOutcome.Replaced);
+        if (first >= 0 && string.Join(' ', Revocation.RemarksOf(content)) is { Length: > 0 } remarks)
+            results[first] = results[first] with { Reason = $"{results[first].Reason} {remarks}" };
+        return results;
+    }
+
     private bool Exists(ImportedItem item) => _local!.ContainsKey(NameOf(item));
 
     private bool GrantsAccess(ImportedItem item) => _local!.GetValueOrDefault(NameOf(item)).Row
@@ -126,13 +143,34 @@ internal sealed class IdentityFollower(Gate gate, string account, ImportOrigin o
                 && row.Owner == account && GivenUsers.HasSecret(call, row, key.Secret)).Parent;
     }
 
+    // MinIO's status of a user is that of the key with their name. Here the user may have keys that the source does not know.
+    private async Task<List<ImportResult>> DisableAsync(string name, CancellationToken cancel)
+    {
+        List<ImportResult> results = [];
+        object?[] content = await new IamApi(gate).RunAsync(_caller, Action, NoParameters, AttemptAsync, cancel);
+        return WithRemarks(results, content);
+
+        async Task<object?[]> AttemptAsync(IamCall call)
+        {
+            call.Require($"user {name}, disabled");
+            results.Clear();
+            if (await call.PeekAsync(IdentityType.IdentityUser, [name]) is [var user]
+                && (await call.KeysOfAsync(user.Id)).Exists(key => !key.Inactive))
+            {
+                await UserStatus.SetAsync(call, user, isDisabled: true);
+                results.Add(ResultOf(user, ImportOutcome.Replaced, "It was disabled with all its keys, as at the source."));
+            }
+
+            return [];
+        }
+    }
+
     private async Task<List<ImportResult>> RemoveAsync((IdentityRow Row, IdentityRow Record)[] gone, CancellationToken cancel)
     {
         List<ImportResult> results = [];
         try
         {
-            await new IamApi(gate).RunAsync(_caller, Action, NoParameters, AttemptAsync, cancel);
-            return results;
+            return WithRemarks(results, await new IamApi(gate).RunAsync(_caller, Action, NoParameters, AttemptAsync, cancel));
         }
         catch (IamError error) when (error.Status < 500)
         {

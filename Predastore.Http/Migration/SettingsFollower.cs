@@ -31,7 +31,15 @@ internal sealed class SettingsFollower(Gate gate, SourceBucket source)
     {
         var basis = new ImportBasis([]);
         foreach (string name in Names)
-            basis.Takes(name, TextOf(name), LocalText(bucket, name), await HasAsync(bucket, name, cancel), ImportVerdict.Keep);
+        {
+            // An earlier import or migration may have brought it, and the source may have taken it away since.
+            string ours = LocalText(bucket, name);
+            bool mayBeStale = ours.Length > 0 && Dangerous.Contains(name) && (name != Policy || source.IsMinio);
+            basis.Takes(
+                name, TextOf(name), ours, await HasAsync(bucket, name, cancel),
+                mayBeStale ? ImportVerdict.Dispute : ImportVerdict.Keep);
+        }
+
         return basis.Facts;
     }
 

@@ -22,6 +22,9 @@ internal sealed record ImportOrigin(string Remote, long SinceMs)
     // Records from below feature level 7 name no origin. They are recognized by their time, if no other source is possible.
     private IReadOnlyList<long> StartsMs { get; init; } = [];
 
+    // The origins of cancelled migrations. Their source may be this one, under another name.
+    private IReadOnlyList<string> Cancelled { get; init; } = [];
+
     /// <summary>The origin for the running migrations from a remote.</summary>
     /// <param name="remote">The name of the remote.</param>
     /// <param name="all">The migrations of all remotes.</param>
@@ -34,11 +37,19 @@ internal sealed record ImportOrigin(string Remote, long SinceMs)
             return new ImportOrigin(remote, long.MaxValue);
         long first = starts.Min();
         long sinceMs = own.Select(one => one.EndedMs).Where(ms => ms < first).Append(first - LeadMs).Max();
-        return new ImportOrigin(remote, sinceMs) { StartsMs = own.Length == all.Count ? starts : [] };
+        return new ImportOrigin(remote, sinceMs)
+        {
+            StartsMs = own.Length == all.Count ? starts : [],
+            Cancelled = [.. all.Where(one => one.Cancelled).Select(one => new ImportOrigin(one.Move.Remote, 0).Label).Distinct()],
+        };
     }
 
     /// <summary>True unless a record is known to be that of another origin.</summary>
     public bool MayOwn(IdentityRow record) => record.Description.Length == 0 || record.Description == Label;
+
+    /// <summary>True also for a record that no other migration follows. The same source may have supplied it.</summary>
+    public bool MayHaveSupplied(IdentityRow record)
+        => MayOwn(record) || record.Description == Archive || Cancelled.Contains(record.Description);
 
     /// <summary>True if a record is known to be that of this source.</summary>
     public bool Owns(IdentityRow record) => record.CreatedMs >= SinceMs && (record.Description == Label

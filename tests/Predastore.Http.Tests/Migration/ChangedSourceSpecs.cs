@@ -163,6 +163,35 @@ public sealed class ChangedSourceSpecs
         Assert.Equal(("", 2), ((await gateway.RowAsync()).Error, (await gateway.RowAsync()).Versions));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Loss_of_the_newest_versions_should_pause_the_migration_and_expiry_of_the_oldest_should_not(bool isRollback)
+    {
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync();
+        string[] keys = [.. Enumerable.Range(0, 30).Select(number => $"k{number:00}")];
+        foreach ((int index, string key) in keys.Index())
+            gateway.PutInSource(key, isNull: true, "x").Listed.ModifiedMs = MigratingGateway.OldMs + (index * 1000);
+        await gateway.WalkAsync();
+        for (int round = 0; round < keys.Length; round++)
+            await gateway.FillAsync();
+        Assert.Equal((30, 0), ((await gateway.RowAsync()).Versions, (await gateway.RowAsync()).RemoteVersions));
+        Array.ForEach(isRollback ? [keys[0], .. keys[11..]] : keys[..20], key => gateway.Old.Of(gateway.Bucket, key).Clear());
+        gateway.PutInSource("later", isNull: true, "x").Listed.ModifiedMs = gateway.Now.ToUnixTimeMilliseconds();
+
+        await gateway.WalkAsync();
+        await gateway.WalkAsync();
+
+        MigrationRow row = await gateway.RowAsync();
+        Assert.Equal((isRollback, isRollback ? 31 : 11), (row.IsPaused, row.Versions));
+        if (!isRollback)
+            return;
+        await gateway.ChangeAsync(new ChangeMove { Follow = true });
+        await gateway.WalkAsync();
+        await gateway.WalkAsync();
+        Assert.Equal(("", 11), ((await gateway.RowAsync()).Error, (await gateway.RowAsync()).Versions));
+    }
+
     private static async Task<MigratingGateway> CopiedAsync(long createdMs = 0, uint level = FeatureLevels.Max)
     {
         MigratingGateway gateway = await MigratingGateway.StartAsync();

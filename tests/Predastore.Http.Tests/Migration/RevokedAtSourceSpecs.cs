@@ -130,9 +130,13 @@ public sealed class RevokedAtSourceSpecs : IAsyncLifetime
         await _minio.Door.AsMain().DeleteBucketPolicyAsync("photos");
         await _minio.Door.McAsync("PUT set-user-status?accessKey=bob&status=disabled");
         await ChangeAsync("RemoveKey", new() { ["AccessKeyId"] = "tool" });
-        await ImportAsync(
-            new ImportedUser { Name = "eve", Policies = ["wide"] },
-            new ImportedKey { Name = "eve", User = "eve", Secret = "secret-of-eve" });
+        await ChangeAsync("SetUser", new()
+        {
+            ["UserName"] = "eve",
+            ["AccessKeyId"] = "eve",
+            ["SecretAccessKey"] = "secret-of-eve",
+            ["Policies.member.1"] = "wide",
+        });
         Revocations["detached policy"].Change(_minio.Iam);
 
         await _minio.CutOverAsync();
@@ -172,15 +176,55 @@ public sealed class RevokedAtSourceSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Migration_without_users_should_need_no_export_and_leave_imported_users_alone()
+    public async Task Migration_without_users_should_need_no_export()
     {
-        await ImportAsync(new ImportedKey { Name = "eve", Secret = "secret-of-eve" });
         _minio.Denied = ["export-iam"];
         await _minio.Actions.AskAsync(MigrationActions.Start, new MigrationStart("old") { NoUsers = true });
 
         await _minio.CutOverAsync();
 
+        Assert.Equal(MigrationPhase.CutOver, (await _minio.BucketAsync()).Move.Phase);
+    }
+
+    [Fact]
+    public async Task Key_of_an_archive_that_the_source_lacks_should_need_a_decision()
+    {
+        await ImportAsync(new ImportedKey { Name = "eve", Secret = "secret-of-eve" });
+        await _minio.MigrateAsync();
+
+        Assert.Contains("The key eve", await RefusalAsync());
+        await _minio.CutOverAsync(keepsDifferences: true);
+
         Assert.Equal(200, await _minio.ListAsync("eve"));
+    }
+
+    [Fact]
+    public async Task Policy_from_before_the_migration_that_the_source_lacks_should_need_a_decision()
+    {
+        await _minio.Door.AsMain().PutBucketAsync("photos");
+        await _minio.Door.AsMain().PutBucketPolicyAsync("photos", _minio.Settings["policy.json"]);
+        _minio.Settings.Remove("policy.json");
+        await _minio.MigrateAsync();
+
+        Assert.Contains("Its setting policy differs", await RefusalAsync());
+        await _minio.MigrateAsync(replace: true);
+        await _minio.CutOverAsync();
+
+        Assert.Equal(403, await _minio.ListAsync(null));
+    }
+
+    [Fact]
+    public async Task Disabled_user_should_lose_the_keys_of_this_cluster_too()
+    {
+        await _minio.MigrateAsync();
+        await ChangeAsync(
+            "ImportAccessKey", new() { ["UserName"] = "ann", ["AccessKeyId"] = "own", ["SecretAccessKey"] = "secret-of-own" });
+        Assert.Equal(200, await _minio.ListAsync("own"));
+        Revocations["disabled user"].Change(_minio.Iam);
+
+        await _minio.CutOverAsync();
+
+        Assert.Equal(403, await _minio.ListAsync("own"));
     }
 
     [Fact]
