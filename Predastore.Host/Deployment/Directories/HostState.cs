@@ -19,8 +19,13 @@ internal sealed class HostState(Func<string, string?> environment)
         ? Path.Combine(unit, ".host")
         : ServerRecord.StateDirectoryOf(environment);
 
-    // Several machines may share a home directory.
-    private string? MountsFile => Directory is null ? null : Path.Combine(Directory, $"{Environment.MachineName}.mounts");
+    // Several machines may share a home directory. A unit's directory belongs to one, whatever its name is today.
+    private string? HomeFile { get; } = ServerRecord.StateDirectoryOf(environment) is { } home
+        ? Path.Combine(home, $"{Environment.MachineName}.mounts")
+        : null;
+
+    private string? MountsFile
+        => Directory is null || Directory == Path.GetDirectoryName(HomeFile) ? HomeFile : Path.Combine(Directory, "mounts");
 
     /// <summary>Why a directory is probably the bare mount point of a drive that has held a store; null if none is.</summary>
     public string? WhyUnmounted(HostDirectories found)
@@ -43,12 +48,16 @@ internal sealed class HostState(Func<string, string?> environment)
         PrivateFile.Replace(MountsFile, JsonSerializer.SerializeToUtf8Bytes(after, HostStateJson.Default.Mounts));
     });
 
+    // The same user may have started the server from a shell before.
     private Dictionary<string, FolderPlace> ReadMounts()
+        => Read(MountsFile).Concat(Read(HomeFile)).DistinctBy(one => one.Key).ToDictionary();
+
+    private static Dictionary<string, FolderPlace> Read(string? file)
     {
         try
         {
-            return File.Exists(MountsFile)
-                ? JsonSerializer.Deserialize(File.ReadAllBytes(MountsFile), HostStateJson.Default.Mounts) ?? []
+            return File.Exists(file)
+                ? JsonSerializer.Deserialize(File.ReadAllBytes(file), HostStateJson.Default.Mounts) ?? []
                 : [];
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or JsonException)

@@ -58,6 +58,9 @@ internal sealed class HostStorage
     /// <summary>Where the node directory is now.</summary>
     public string Home { get; private set; }
 
+    /// <summary>The <c>_predastore</c> from which this start has moved the metadata, if the host no longer uses it.</summary>
+    public string? FormerHome { get; private set; }
+
     public DiskAssignment Disks { get; private set; }
 
     /// <summary>The directories that get the keys and the member file, the home first.</summary>
@@ -166,7 +169,11 @@ internal sealed class HostStorage
         }
 
         if (Home == _found.Former?.Path && Home != _flags.IndexDirectory)
+        {
+            FormerHome = from;
             output.WriteLine($"{from} may still hold keys; delete it once the node is ready");
+        }
+
         Home = _choice.Wanted;
         return true;
     }

@@ -41,6 +41,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
     /// <summary>Null to leave the key files as they are, plain or encrypted.</summary>
     public KeySplitter? Splitter { get; init; }
 
+    /// <summary>The home from which this start has moved the metadata, if it is no longer among the directories.</summary>
+    public string? FormerHome { get; init; }
+
     /// <summary>False if the operator keeps the master key in a place of their own.</summary>
     public bool HoldsKey => !StoreKeys.IsKeptElsewhere(named, MasterIn(Home));
 
@@ -129,8 +132,9 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
 
     private void Update(Guid cluster, string region, IReadOnlySet<ulong> needed, bool writesSpares, DiskFacts? disks)
     {
-        Dictionary<string, uint?> ids = directories.ToDictionary(own => own, own => DiskIn(own, cluster));
-        string[] removed = [.. directories.Skip(1).Where(own => _erased.Contains(own) || disks?.IsRemoved(ids[own]) == true)];
+        string[] known = [.. directories.Append(FormerHome).OfType<string>().Distinct()];
+        Dictionary<string, uint?> ids = known.ToDictionary(own => own, own => DiskIn(own, cluster));
+        string[] removed = [.. known.Skip(1).Where(own => _erased.Contains(own) || disks?.IsRemoved(ids[own]) == true)];
 
         // A home that holds only metadata has no disk.
         string[] accepted = [.. directories.Except(removed).Where(
@@ -156,7 +160,7 @@ internal sealed class RedundantKeys(IReadOnlyList<string> directories, IReadOnly
         string[] data = [.. accepted.Where(own => disks.Stays(ids[own]))];
         var places = new KeyPlaces([.. directories.Except(removed)], accepted, data)
         {
-            LacksDisk = disks.Own.Except(ids.Values.OfType<uint>()).Any(),
+            LacksDisk = disks.Own.Except(directories.Select(own => ids[own]).OfType<uint>()).Any(),
             IsHomeLeaving = ids[Home] is not null && !disks.Stays(ids[Home]),
         };
         Splitter?.Update(places, disks.Tolerance, disks.MayBegin && HoldsKey, string.Join(' ', needed.Order()));

@@ -30,6 +30,8 @@ internal static partial class MinioVariables
             "write the audit log to a file or to standard output with --audit-log, and forward it from there", Always),
         new("POLICY_PLUGIN_URL POLICY_OPA_URL IAM_OPA_URL",
             "only the stored policies decide about requests, so express the rules with 's3d admin policy set'", Always),
+        new("ROOTDRIVE_THRESHOLD_SIZE ROOTDISK_THRESHOLD_SIZE",
+            "the server recognizes an unmounted drive by /etc/fstab, and by the file system on which it has been", Always),
         new("WORM", "create the buckets with Object Lock", given => given.Switch != false),
         new("API_STALE_UPLOADS_EXPIRY", "an upload is aborted 7 days after its last part, unless a lifecycle rule allows longer",
             given => !(DurationOf(given) <= TimeSpan.FromDays(7))),

@@ -56,6 +56,7 @@ internal static class OwnVariables
         .. Secrets.Select(name => (name, name)),
         .. RootKey.Variables.SelectMany(pair => new[] { (pair.Id, RootKey.User), (pair.Secret, RootKey.Password) }),
         ("MASTER_KEY", NodeSetting.KeyFileVariable), ("DATA", ServerSetting.Volumes.Name),
+        ("PARITY", "MINIO_STORAGE_CLASS_STANDARD"),
         .. from row in ServerSetting.All.Concat(NodeSetting.All).Distinct()
            let named = row.IsAddress ? ServerSetting.Address : row
            let way = named.Variables.Concat(named.FlagNames).FirstOrDefault() ?? $"{row.Name} in the settings"

@@ -103,6 +103,8 @@ internal sealed record ServerSettings(
         if (opts.Take(NodeSetting.MasterKeyFiles.FlagNames) is { } key
             && flagOf(NodeSetting.MasterKeyFiles) is null && !values.Of(NodeSetting.MasterKeyFiles).Contains(key.Text))
             throw key.Wrong($"it has no effect there; put it on the command line, or set {NodeSetting.KeyFileVariable}");
+        if (opts.Take(ServerSetting.Config.FlagNames) is { } file && flagOf(ServerSetting.Config) is null)
+            throw file.Wrong("MinIO's configuration file is not read; give its settings as flags or variables");
         if (values.Has(ServerSetting.Config) && values.Has(ServerSetting.LocalConfig))
             throw new StartupException("give either --config or --local-config", ExitCode.Usage);
         if (values.Has(ServerSetting.ImportMinio))

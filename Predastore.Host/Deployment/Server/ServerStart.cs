@@ -102,6 +102,7 @@ internal sealed class ServerStart(
         var keyFiles = new RedundantKeys([.. storage.Own.Select(StorePaths.OwnOf)], settings.MasterKeyFiles, note)
         {
             Splitter = splitter,
+            FormerHome = storage.FormerHome,
         };
         if (found.IsNew && keyFiles.HoldsKey)
             splitter.Begin(storage.Own, settings.Folders, new(state.Definition.Parity, Hosts: 1));

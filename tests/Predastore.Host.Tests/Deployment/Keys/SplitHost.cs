@@ -93,7 +93,8 @@ internal sealed class SplitHost(int drives, int parity) : IDisposable
             disk => $"{disk + 1} 1 251:{DriveOf(disk)} /{disk} {_temp[$"d{disk}"]} rw - ext4 none rw\n"));
         var splitter = new KeySplitter(_temp["state"]) { ReadMounts = () => new MountTable(mounts, "") };
         KeyFiles.Open(own);
-        _keys = new RedundantKeys(own, [], StoreNote.For(drives, null)) { Splitter = splitter };
+        string? former = Removed.Contains(1u) ? Own(1) : null;
+        _keys = new RedundantKeys(own, [], StoreNote.For(drives, null)) { Splitter = splitter, FormerHome = former };
         string[] directories = [.. disks.Select(disk => _temp[$"d{disk}"])];
         if (splits)
             splitter.Begin(directories, directories, new(parity, Hosts));

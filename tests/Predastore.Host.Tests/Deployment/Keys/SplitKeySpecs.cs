@@ -127,6 +127,25 @@ public sealed class SplitKeySpecs
         Assert.Equal(secrets, host.Secrets);
     }
 
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(3, true)]
+    [InlineData(2, false)]
+    public void Removed_drive_with_the_metadata_should_keep_nothing_after_the_restart(int drives, bool splits)
+    {
+        using SplitHost host = new SplitHost(drives, parity: drives > 2 ? 1 : 0).Create(splits);
+        (string, RootKey?) secrets = host.Secrets;
+        host.Removed = [1];
+        host.Maintain();
+
+        host.Start();
+        host.Maintain();
+
+        Assert.Equal(["store", "store.spare"], Directory.GetFiles(host.Own(1)).Select(Path.GetFileName).Order());
+        host.Start();
+        Assert.Equal(secrets, host.Secrets);
+    }
+
     [Fact]
     public void Rotation_should_reach_all_drives_and_write_no_plain_key()
     {

@@ -38,6 +38,9 @@ public sealed partial class ProtectiveVariableSpecs : IDisposable
     [InlineData("MINIO_API_ROOT_ACCESS=of", "write on or off")]
     [InlineData("MINIO_BROWSER=of", "write on or off")]
     [InlineData("MINIO_OPTS=--encryption-key-file=@/k", "command line")]
+    [InlineData("MINIO_OPTS=--config=@/config.yaml", "is not read")]
+    [InlineData("MINIO_ROOTDRIVE_THRESHOLD_SIZE=100GiB", "unmounted drive")]
+    [InlineData("S3D_PARITY=4", $"use {Parity}")]
     [InlineData("MINIO_OPTS=--certs-dir=@/none", "has neither public.crt")]
     [InlineData($"{Parity}=EC:1", "at most EC:0")]
     public async Task Variable_that_cannot_be_honoured_should_stop_the_start_and_the_check(string variable, string advice)
