@@ -68,6 +68,8 @@ internal sealed class SourceGuard(MigrationMetadata metadata)
             return true;
         HashSet<(string, string)> removed =
             [.. merge.Gone.Concat(merge.Found.Where(one => one.Replaces != 0)).Select(one => (one.Key, one.Id))];
+        if (removed.Count < SuspiciousRemovals)
+            return true;
         ILookup<(string, string), ListedVersion> there = listed.ToLookup(one => (one.Key, one.Id));
 
         // An overwrite at the source has a later time, and loses nothing.

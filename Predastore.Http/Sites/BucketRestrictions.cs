@@ -22,6 +22,7 @@ internal sealed class BucketRestrictions(BucketRow ours, BucketRow theirs)
     private const string Common = "only what both sites had.";
 
     private readonly UpdateBucket _update = new() { Name = ours.Name, BucketId = ours.Id, IfGeneration = ours.Generation };
+    private readonly BucketRules _here = BucketRules.Read(ours);
     private readonly List<string> _done = [];
 
     /// <summary>Returns a sentence for each change.</summary>
@@ -70,10 +71,10 @@ internal sealed class BucketRestrictions(BucketRow ours, BucketRow theirs)
 
     private void Compare()
     {
-        (BucketRules here, BucketRules there) = (BucketRules.Read(ours), BucketRules.Read(theirs));
+        BucketRules there = BucketRules.Read(theirs);
         Block(there.PublicAccess);
         RestrictPolicy();
-        RestrictLifecycle(here.Lifecycle, there.Lifecycle);
+        RestrictLifecycle(_here.Lifecycle, there.Lifecycle);
 
         List<XElement> cors = RulesOf(XmlOf(theirs, BucketSettings.Cors));
         KeepRules(BucketSettings.Cors, (rule, _) => cors.Exists(other => XNode.DeepEquals(rule, other)));
@@ -89,7 +90,7 @@ internal sealed class BucketRestrictions(BucketRow ours, BucketRow theirs)
             _done.Add($"Its ACL has {Common}");
         }
 
-        if (there.HasNoLists && !here.HasNoLists)
+        if (there.HasNoLists && !_here.HasNoLists)
         {
             _update.PutDocuments[BucketSettings.Ownership.Document] = DocumentOf(theirs, BucketSettings.Ownership.Document);
             _done.Add("Its ACLs are turned off.");
@@ -106,7 +107,7 @@ internal sealed class BucketRestrictions(BucketRow ours, BucketRow theirs)
 
     private void Block(PublicAccess blocked)
     {
-        PublicAccess own = BucketRules.Read(ours).PublicAccess;
+        PublicAccess own = _here.PublicAccess;
         if (own.Or(blocked) == own)
             return;
         _update.PutDocuments[PublicAccess.Document] = ByteString.CopyFrom(RightsDocuments.BytesOf(own.Or(blocked)));

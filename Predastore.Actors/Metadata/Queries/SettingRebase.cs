@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Collections;
+using static Predastore.Actors.Metadata.Apply.RowRules;
 
 namespace Predastore.Actors.Metadata.Queries;
 
@@ -34,12 +35,12 @@ internal static class SettingRebase
         Rebase(row.Groups, basis.Groups, ours.Groups);
         Rebase(row.Audiences, basis.Audiences, ours.Audiences);
         Rebase(row.Documents, basis.Documents, ours.Documents);
-        Set(row.Inline, row.Inline.Concat(ours.Inline).Select(one => one.Name).Distinct()
-            .Select(name => Pick(Named(row, name), Named(basis, name), Named(ours, name))).OfType<NamedPolicy>());
+        Assign(row.Inline, row.Inline.Concat(ours.Inline).Select(one => one.Name).Distinct()
+            .Select(name => Pick(Named(row, name), Named(basis, name), Named(ours, name))).OfType<NamedPolicy>().ToList());
         if (row.DefaultVersion == basis.DefaultVersion && row.Versions.Equals(basis.Versions))
         {
             row.DefaultVersion = ours.DefaultVersion;
-            Set(row.Versions, ours.Versions);
+            Assign(row.Versions, ours.Versions);
         }
 
         static NamedPolicy? Named(IdentityRow holder, string name) => holder.Inline.FirstOrDefault(one => one.Name == name);
@@ -49,12 +50,12 @@ internal static class SettingRebase
     {
         (row.Acl, row.Grants) = Pick((row.Acl, row.Grants), (basis.Acl, basis.Grants), (ours.Acl, ours.Grants));
         row.Notifications = Pick(row.Notifications, basis.Notifications, ours.Notifications);
-        Set(row.Links, Pick(row.Links, basis.Links, ours.Links));
+        Assign(row.Links, Pick(row.Links, basis.Links, ours.Links).ToList());
         Rebase(row.Documents, basis.Documents, ours.Documents);
     }
 
     private static void Rebase(RepeatedField<string> items, RepeatedField<string> basis, RepeatedField<string> ours)
-        => Set(items, items.Except(basis.Except(ours)).Union(ours.Except(basis)));
+        => Assign(items, items.Except(basis.Except(ours)).Union(ours.Except(basis)).ToList());
 
     private static void Rebase(
         MapField<string, ByteString> documents, MapField<string, ByteString> basis, MapField<string, ByteString> ours)
@@ -69,11 +70,4 @@ internal static class SettingRebase
     }
 
     private static T Pick<T>(T theirs, T basis, T ours) => EqualityComparer<T>.Default.Equals(theirs, basis) ? ours : theirs;
-
-    private static void Set<T>(RepeatedField<T> list, IEnumerable<T> items)
-    {
-        List<T> all = [.. items];
-        list.Clear();
-        list.AddRange(all);
-    }
 }

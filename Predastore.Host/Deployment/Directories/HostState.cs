@@ -50,7 +50,7 @@ internal sealed class HostState(Func<string, string?> environment)
 
     // The same user may have started the server from a shell before.
     private Dictionary<string, FolderPlace> ReadMounts()
-        => Read(MountsFile).Concat(Read(HomeFile)).DistinctBy(one => one.Key).ToDictionary();
+        => new[] { MountsFile, HomeFile }.Distinct().SelectMany(Read).DistinctBy(one => one.Key).ToDictionary();
 
     private static Dictionary<string, FolderPlace> Read(string? file)
     {
