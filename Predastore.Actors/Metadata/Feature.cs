@@ -419,7 +419,7 @@ public static class Feature
     /// <summary>A host may keep its key files encrypted under a key that is split across its drives.</summary>
     public const uint SplitKeys = 7;
 
-    /// <summary>A replica reports that it keeps failing at a command, or refuses uploads because of its own disk.</summary>
+    /// <summary>A replica reports that it is behind, keeps failing at a command, or refuses uploads for its own disk.</summary>
     public const uint ReplicaTroubles = 7;
 
     /// <summary>A backup records the sizes of the packs that it refers to.</summary>
@@ -442,4 +442,19 @@ public static class Feature
 
     /// <summary>A rejoin keeps a KMS key of the former primary beside the key of the same name, and reads try both.</summary>
     public const uint TwinKmsKeys = 7;
+
+    /// <summary>A page of a listing may end inside a common prefix whose keys are deleted.</summary>
+    public const uint OpenGroupMarkers = 7;
+
+    /// <summary>An index lists the replication streams that have work or something to report.</summary>
+    public const uint BusyStreams = 7;
+
+    /// <summary>The metadata records the keys for which a request may still reach a third-party S3 target.</summary>
+    public const uint WatchedKeys = 7;
+
+    /// <summary>A site works through all buckets in several commands, when its role changes or it gets all settings.</summary>
+    public const uint SiteTasks = 7;
+
+    /// <summary>The command that deletes a bucket ends only a limited number of open uploads.</summary>
+    public const uint BoundedBucketDeletion = 7;
 }

@@ -250,6 +250,8 @@ internal sealed class NodeReplica : IDisposable
             Incarnation = replica.Id.Incarnation,
             Reason = Reason,
             ApplyFailure = tellsTroubles ? Raft.Group.ApplyFailure ?? "" : "",
+            Behind = tellsTroubles && replica is { Phase: RaftPhase.Running, IsBehind: true },
+            SnapshotFailure = tellsTroubles ? replica.SnapshotFailure?.Reason ?? "" : "",
             LastIndex = replica.LastIndex,
             Members = replica.Members.ToWire(),
             Readable = replica.Readable && !IsOutOfService,

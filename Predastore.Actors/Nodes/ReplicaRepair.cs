@@ -28,6 +28,7 @@ internal sealed partial class ReplicaRepair(
     // Twice the longest pause after which a replica tries its drive again.
     private static readonly TimeSpan FailingFor = TimeSpan.FromSeconds(20);
 
+    private SnapshotFailure? _madeRoomFor;
     private readonly ReplicaRepairSettings _host = settings.Repair!;
     private readonly SoleVoterCheck _soleVoter = new(settings, replica, time);
     private readonly RecoveryAdvice _advice = NodeReplica.AdviceOf(settings);
@@ -267,11 +268,18 @@ internal sealed partial class ReplicaRepair(
     private async Task MakeRoomAsync(CancellationToken cancel)
     {
         Quarantine old = replica.Replacement.Own;
-        if (replica.Status.Members.IsVoter(Raft.Self) || OpenDirectories() is null || !Queue.AnswerOr(false, old.IsInTheWay))
+        SnapshotFailure? failure = replica.Status.SnapshotFailure;
+
+        // Each snapshot that does not fit costs one entry.
+        bool blocksSnapshot = failure is { LacksRoom: true } && !ReferenceEquals(failure, _madeRoomFor);
+        bool isNew = !replica.Status.Members.IsVoter(Raft.Self) && OpenDirectories() is not null;
+        if (!(blocksSnapshot || isNew) || !Queue.AnswerOr(false, blocksSnapshot ? old.Entries.Any : old.IsInTheWay))
             return;
         ReplicaSurvey survey = await AskAsync(cancel).ConfigureAwait(false);
-        if (survey.IsOf(Raft.Identity?.ClusterId) && MayTrim(survey))
-            await Queue.Call(old.MakeRoom).WaitAsync(cancel).ConfigureAwait(false);
+        if (!survey.IsOf(Raft.Identity?.ClusterId) || !MayTrim(survey))
+            return;
+        await Queue.Call(blocksSnapshot ? old.DeleteOldest : old.MakeRoom).WaitAsync(cancel).ConfigureAwait(false);
+        _madeRoomFor = failure;
     }
 
     private Task RestartAsync()

@@ -12,6 +12,7 @@ public static class ReplicaViews
         {
             LastIndex = report.LastIndex,
             IsUnverified = report.Unverified,
+            IsBehind = report.Behind,
             Matches = report.Matches.ToDictionary(match => ReplicaId.From(match.Replica), match => match.Index),
         };
 

@@ -123,6 +123,12 @@ public static class ProblemKinds
         "hosts.md#replace-a-host")
     { Delay = Minutes, Causes = [QuorumLost, HostOffline, LinkBroken, HostUnreachable, ReplicaFailed, DiskFailed] });
 
+    public static readonly ProblemKind ReplicaBehind = Add(new(
+        "replica-behind", Degraded, "A metadata replica is behind the others",
+        "Stop no other host until it has caught up. If it does not, check the space and the speed of its drive, and its network.",
+        Status, "upgrading.md#planned-maintenance")
+    { Delay = Minutes, Causes = [CommandFails, DiskFailed, ReplicaFailed] });
+
     public static readonly ProblemKind ReplicaWaiting = Add(new(
         "replica-waiting", Warning, "A metadata replica is not a member of the metadata group",
         "Wait until the cluster adds it. If that does not happen, add the node yourself.", Status, "hosts.md#add-a-host")

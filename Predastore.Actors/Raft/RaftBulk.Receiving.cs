@@ -104,31 +104,38 @@ public sealed partial class RaftBulk
 
     private async Task<string> ReceiveAsync(RaftMessage message, Stream input, CancellationToken cancel)
     {
-        Incoming transfer = BeginOrResume(message);
+        Incoming? transfer = null;
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
 
         // Only a failure of the connection leaves a sink that can go on.
-        bool reading = true;
+        bool reading = false;
         try
         {
+            transfer = BeginOrResume(message);
             while (true)
             {
+                reading = true;
                 int read = await input.ReadAsync(buffer.AsMemory(0, ChunkBytes), cancel).ConfigureAwait(false);
                 reading = false;
                 if (read == 0)
                     return transfer.Sink.Complete();
                 transfer.Sink.Write(buffer.AsSpan(0, read));
                 transfer.Bytes += (ulong)read;
-                reading = true;
             }
+        }
+        catch (Exception error) when (!reading && error is IOException or InvalidDataException)
+        {
+            // The sender sees only a broken connection.
+            _group.NotReceived(SnapshotFailure.Of(error));
+            throw;
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(buffer);
-            if (reading && transfer.Id != 0)
+            if (reading && transfer!.Id != 0)
                 _cut.Keep(message.From.Node, transfer);
             else
-                transfer.Dispose();
+                transfer?.Dispose();
         }
     }
 

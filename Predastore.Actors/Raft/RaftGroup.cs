@@ -146,6 +146,9 @@ public sealed class RaftGroup(TimeProvider? time = null) : IRaftGroup
     /// <summary>Hands a snapshot that was admitted, received and verified to the replica.</summary>
     public void Received(RaftMessage message) => _post(new RaftRequests.Received(message));
 
+    /// <summary>Tells the replica that a snapshot could not be stored.</summary>
+    internal void NotReceived(SnapshotFailure failure) => _post(failure);
+
     /// <summary>Says that the connection to another node is lost, so that an idle replica does not wait longer for it than a busy one.</summary>
     public void LoseConnection() => _post(new RaftRequests.Wake());
 

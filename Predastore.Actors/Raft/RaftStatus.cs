@@ -78,6 +78,12 @@ public sealed record RaftStatus
     /// <summary>True if the state machine can be read once <see cref="IRaftGroup.ReadIndex"/> has answered.</summary>
     public bool Readable { get; init; }
 
+    /// <summary>True if it follows, and does not keep up with its group; see <see cref="ReplicaLag"/>.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>Why it could not store the last snapshot; null once it has got one, or has caught up without.</summary>
+    public SnapshotFailure? SnapshotFailure { get; init; }
+
     /// <summary>True if this replica leads, and has applied everything that earlier leaders committed.</summary>
     public bool IsCaughtUpLeader { get; init; }
 

@@ -6,6 +6,7 @@ namespace Predastore.Actors.Raft;
 /// <content>This replica's own place in the group.</content>
 internal sealed partial class ReplicaLoop
 {
+    private readonly ReplicaLag _lag = new();
     private int _leaderlessTicks;
     private bool _dismissed;
     private Membership _committedMembers = Membership.Empty;
@@ -27,6 +28,16 @@ internal sealed partial class ReplicaLoop
             return;
         _late = Applied < _committedBefore;
         _committedBefore = Math.Max(_node.Commit, _node.GroupCommit);
+    }
+
+    // True if this replica is no redundancy.
+    private bool ObserveLag()
+    {
+        bool leads = _node.Role == RaftRole.Leader;
+        _lag.Observe(Applied, leads ? 0 : _node.GroupCommit, !leads && _node.Leader != ReplicaId.None, Now);
+        if (!_node.AwaitsState && Applied >= _node.GroupCommit)
+            _snapshotFailure = null;
+        return _lag.IsBehind || _node.AwaitsState || _snapshotFailure is not null;
     }
 
     private void WatchMembership()

@@ -11,7 +11,12 @@ internal sealed partial class ReplicaLoop
     // Ticks between two requests. A second one during a snapshot would be refused anyway.
     private const int FetchTicks = 20;
 
+    private static readonly TimeSpan ResendPauseMin = TimeSpan.FromMilliseconds(100), ResendPauseMax = TimeSpan.FromSeconds(10);
+
     private readonly HashSet<ReplicaId> _filling = [];
+
+    // By node, the snapshots that have failed for good. Each new one costs a flush and a checkpoint.
+    private readonly Dictionary<uint, (TimeSpan At, TimeSpan Pause)> _failedSnapshots = [];
 
     // Index of the snapshot that a replica was sent, until it has caught up with what came after it.
     private readonly Dictionary<ReplicaId, ulong> _snapshots = [];
@@ -21,6 +26,7 @@ internal sealed partial class ReplicaLoop
     private readonly CutTransfers<Outgoing> _cut;
     private int _fetchTicks;
     private ulong _transfers;
+    private SnapshotFailure? _snapshotFailure;
 
     private void FetchState()
     {
@@ -38,6 +44,12 @@ internal sealed partial class ReplicaLoop
 
     private void SendSnapshot(ReplicaId to)
     {
+        if (_failedSnapshots.TryGetValue(to.Node, out (TimeSpan At, TimeSpan Pause) failed) && Now - failed.At < failed.Pause)
+        {
+            _node.SnapshotSent(to, index: 0, delivered: false);
+            return;
+        }
+
         if (!_filling.Add(to))
             return;
         Outgoing? cut = _cut.Take(to.Node);
@@ -164,8 +176,18 @@ internal sealed partial class ReplicaLoop
     private void OnSent(RaftRequests.Sent message)
     {
         _filling.Remove(message.To);
-        if (!message.Delivered && !_cut.Has(message.To.Node))
+        uint node = message.To.Node;
+        if (message.Delivered)
+        {
+            _failedSnapshots.Remove(node);
+        }
+        else if (!_cut.Has(node))
+        {
             _snapshots.Remove(message.To);
+            TimeSpan before = _failedSnapshots.GetValueOrDefault(node).Pause;
+            _failedSnapshots[node] = (Now, ExponentialBackoff.Next(before, ResendPauseMin, ResendPauseMax));
+        }
+
         _node.SnapshotSent(message.To, message.Index, message.Delivered);
     }
 
@@ -176,8 +198,16 @@ internal sealed partial class ReplicaLoop
             _cut.DropAll();
     }
 
+    private void OnNotReceived(SnapshotFailure failure)
+    {
+        _log.Warning("Replica {0} cannot store the snapshot that it needs to catch up: {1}", _settings.Self, failure.Reason);
+        _snapshotFailure = failure;
+        Publish();
+    }
+
     private void OnReceived(RaftRequests.Received received)
     {
+        _snapshotFailure = null;
         if (WasSenderReplaced(received.Message))
         {
             _state.Discard(received.Message.Snapshot.Folder);

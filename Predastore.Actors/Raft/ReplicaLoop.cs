@@ -107,6 +107,7 @@ internal sealed partial class ReplicaLoop
             case SnapshotRequest request: OnSnapshotRequest(request); break;
             case RaftRequests.Offered offer: offer.Answer.TrySetResult(!IsOfClone(offer.Message)); break;
             case RaftRequests.Received received: OnReceived(received); break;
+            case SnapshotFailure failure: OnNotReceived(failure); break;
             case TablesTaken taken: OnTablesTaken(taken); break;
             case RaftRequests.Sent sent: OnSent(sent); break;
             case Flushed flushed: OnFlushed(flushed); break;
@@ -300,6 +301,7 @@ internal sealed partial class ReplicaLoop
 
     private void Publish()
     {
+        bool lags = ObserveLag();
         _group.Publish(new RaftStatus
         {
             Phase = RaftPhase.Running,
@@ -319,6 +321,8 @@ internal sealed partial class ReplicaLoop
             HasForgotten = _node.HasForgotten,
             Reason = _node.AwaitsState ? _whyStateless : "",
             Readable = !IsOutside && !IsBehind && !IsApplierBlocked && !_node.AwaitsState,
+            IsBehind = lags,
+            SnapshotFailure = _snapshotFailure,
             IsCaughtUpLeader = _node.Role == RaftRole.Leader && _applier.Applied.Term == _node.Term,
             Outside = IsOutside,
             Members = _node.Log.Membership,

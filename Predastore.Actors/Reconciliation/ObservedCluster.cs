@@ -29,6 +29,8 @@ public sealed record ObservedCluster(ReplicaView Leader, IReadOnlyDictionary<uin
 
     public bool Works(ReplicaId replica) => ReplicaOf(replica.Node) is { Works: true } view && view.Id == replica;
 
+    public bool KeepsUp(ReplicaId replica) => Works(replica) && ReplicaOf(replica.Node)!.KeepsUp;
+
     public bool IsVoter(uint node) => Members.Voters.Any(voter => voter.Node == node);
 
     public bool HasWorkingVoter(uint node) => Members.Voters.Any(voter => voter.Node == node && Works(voter));

@@ -62,7 +62,7 @@ public static class Reconciler
             return false;
         return leader.Members.Voters.Count(Confirms) >= leader.Members.Quorum;
 
-        bool Confirms(ReplicaId voter) => heard.Any(view => view.Id == voter && view.Works && view.Term == leader.Term
+        bool Confirms(ReplicaId voter) => heard.Any(view => view.Id == voter && view.KeepsUp && view.Term == leader.Term
             && !view.IsUnverified && view.Members.Voters.SequenceEqual(leader.Members.Voters));
     }
 }

@@ -46,7 +46,7 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
     {
         WantedNode? node = wanted.Find(voter.Node);
         bool isLeaving = node is { IsLeaving: true }, acceptsFewer = wanted.Nodes.Any(one => one.IsLeaving && one.AcceptsFewer);
-        int remaining = Members.Voters.Count(other => other != voter && (observed.Works(other) || !observed.Works(voter)));
+        int remaining = Members.Voters.Count(other => other != voter && (observed.KeepsUp(other) || !observed.Works(voter)));
         bool hasSuccessor = _chosen.Any(one => !observed.IsVoter(one.Node) && ReplicaPlacement.IsAvailable(one.Node, observed));
 
         // Consent to fewer than five voters is no consent to fewer than three.
@@ -54,7 +54,8 @@ internal sealed class ReplicaSteps(WantedCluster wanted, ObservedCluster observe
         bool cannotWait = isLeaving && (!wanted.MovesReplicas || (node!.AcceptsFewer && !hasSuccessor && voters > 3));
         if (remaining < _chosen.Count && !cannotWait)
         {
-            uint[] awaited = [.. _chosen.Select(one => one.Node).Where(one => !observed.HasWorkingVoter(one))];
+            uint[] awaited = [.. _chosen.Select(one => one.Node).Where(one => !Members.Voters.Any(
+                other => other.Node == one && observed.KeepsUp(other)))];
             uint down = Array.Find(awaited, one => !observed.Nodes.ContainsKey(one));
             return new Wait(voter.Node, $"keeping the voter of node {voter.Node} until one works on node "
                 + string.Join(" and ", awaited)

@@ -41,5 +41,11 @@ public sealed record ReplicaView(ReplicaId Id, ReplicaCondition Condition, ulong
     /// <summary>True until the group has accepted its boot count. It may still turn out to be rolled back.</summary>
     public bool IsUnverified { get; init; }
 
+    /// <summary>True if it follows, and does not keep up with its group.</summary>
+    public bool IsBehind { get; init; }
+
     public bool Works => Condition is ReplicaCondition.Following or ReplicaCondition.Leading;
+
+    /// <summary>True if it could stand in for another voter.</summary>
+    public bool KeepsUp => Works && !IsBehind;
 }

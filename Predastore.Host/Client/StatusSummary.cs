@@ -69,7 +69,8 @@ internal static class StatusSummary
         {
             { Voters: 1, Copies: int copies } => $"{leader}, {copies} of {raft.CopiesWanted} copies on its disks",
             { Voters: 1 } => $"{leader}, a single copy",
-            _ => $"{leader}, {raft.VotersReachable} of {raft.Voters} voters reachable",
+            _ => $"{leader}, {raft.VotersReachable} of {raft.Voters} voters reachable"
+                + (raft.VotersBehind > 0 ? $", {raft.VotersBehind} behind" : ""),
         };
     }
 

@@ -52,6 +52,8 @@ internal sealed class RedundancyAdmin(ClusterNode node, ClusterSteps steps)
         if (change.Seconds > TimeSpan.SecondsPerDay)
             throw new AdminException(
                 AdminFault.Invalid, "Maintenance mode lasts at most one day. Run the command again to extend it.");
+        if (change.Seconds > 0)
+            await RequireOthersCurrentAsync(change.Node, cancel);
         DateTimeOffset? until = change.Seconds == 0 ? null : TimeProvider.System.GetUtcNow().AddSeconds(change.Seconds);
         await node.Maintenance.Storages.SetMaintenanceAsync(change.Node, until, cancel);
         return new NodeChange(true, until is null
@@ -60,5 +62,19 @@ internal sealed class RedundancyAdmin(ClusterNode node, ClusterSteps steps)
                 CultureInfo.InvariantCulture,
                 $"Node {change.Node} is in maintenance mode until {TimeText.FormatMinute(until.Value)}. Until then, "
                 + $"its shards are not rebuilt while it is offline. Check its /_/health/stoppable before you stop it."));
+    }
+
+    private async Task RequireOthersCurrentAsync(uint leaving, CancellationToken cancel)
+    {
+        // A node that is away already loses nothing more, and its maintenance may have to be extended.
+        IReadOnlyDictionary<uint, NodeReport> reports = await node.Reports.AllAsync(cancel);
+        if (ReplicaRoles.Votes(reports.GetValueOrDefault(leaving)?.Replica?.Role) && reports.Values.FirstOrDefault(
+            one => one.Node != leaving && one.Replica is { Behind: true, Role: ReplicaRoles.Follower }) is { } behind)
+        {
+            throw new AdminException(
+                AdminFault.Refused,
+                $"The metadata replica of node {behind.Node} is behind, so it cannot stand in for node {leaving}. "
+                + "Wait until it has caught up. 's3d status' says what keeps it from that.");
+        }
     }
 }

@@ -70,6 +70,7 @@ internal static class ClusterStatusOf
             voters.Length > 0 ? voters.Length : map.Dbs.Count,
             voters.Length > 0 ? voters.Count(inputs.Votes) : map.Dbs.Count(db => inputs.VotesWithoutReport(db.Node)))
         {
+            VotersBehind = voters.Count(inputs.IsBehind),
             Copies = (int?)copied?.Copies,
             CopiesWanted = (int?)copied?.CopiesWanted,
             DisksSpared = tolerance.Disks,
@@ -98,6 +99,9 @@ internal static class ClusterStatusOf
         string host = inputs.Files.TryGetValue(number, out IReadOnlyDictionary<string, string>? own) ? ClusterFileKeys.ControlOf(own, number) ?? "" : "";
         return new NodeStatus(number, host.Length > 0 ? host : map.ControlOf(number).ToString(), roles, state, report?.Replica is { } replica
             ? new ReplicaStatus(replica.Role, replica.Term, replica.Commit, replica.Applied)
+            {
+                CatchingUp = replica.Behind || (replica.Role is ReplicaRoles.Follower && !replica.Readable),
+            }
             : null)
         {
             Name = inputs.NamesIn(map).OfNode(number),

@@ -4,6 +4,7 @@ using Predastore.Actors.Problems;
 using Predastore.Host.Config;
 using Predastore.Http.Admin;
 using Predastore.Http.Admin.Problems;
+using Predastore.Shards;
 using static Predastore.Actors.Problems.ProblemKinds;
 
 namespace Predastore.Host.Status;
@@ -54,6 +55,8 @@ internal static class MetadataProblems
             string subject = $"The metadata replica of node {node}";
             if (replica.Reason.Length > 0)
                 yield return ReplicaFailed.OfHost(status, node, $"{subject} is {replica.Role}: {replica.Reason}");
+            if (replica.Behind && (replica.SnapshotFailure.Length > 0 || inputs.IsBehind(new(node, replica.Incarnation))))
+                yield return Behind(status, node, replica);
             if (replica.Full)
             {
                 yield return full.OfHost(
@@ -113,6 +116,19 @@ internal static class MetadataProblems
                 + "restored: keep its directory on mirrored disks and run 's3d admin backup' regularly"
                 + (inputs.Facts.OpensPeerPorts ? ", or add metadata replicas on other hosts." : "."));
         }
+    }
+
+    private static Problem Behind(ClusterStatus status, uint node, ReplicaReport replica)
+    {
+        bool votes = ReplicaRoles.Votes(replica.Role), isLastSpare = votes && status.Raft.HostsSpared < 1;
+        long entries = (long)(status.Raft.CommitIndex - Math.Min(replica.Applied, status.Raft.CommitIndex));
+        string effect = isLastSpare ? ", so one more failure stops all requests" : votes ? ", so it is no redundancy" : "";
+        string cause = replica.SnapshotFailure.TrimEnd('.') is [_, ..] why ? $" It cannot store its snapshot: {why}." : "";
+        string message = $"The metadata replica of node {node} is {Plural.Count(entries, "command")} behind{effect}.{cause}";
+        return ReplicaBehind.OfHost(status, node, message) with
+        {
+            Severity = isLastSpare ? Severity.Critical : Severity.Degraded,
+        };
     }
 
     // While the other voters could form a quorum, starting them is the remedy, and it loses nothing.

@@ -11,12 +11,16 @@ internal sealed class MetadataTolerance(ClusterMap map, StatusInputs inputs)
     private readonly int _voters = inputs.Members.Voters.Length;
 
     // Nothing is known about the mirrors of a voter whose report is missing.
-    private readonly NodeReport[] _working = [.. inputs.Members.Voters.Where(inputs.Votes)
+    private readonly NodeReport[] _working = [.. inputs.Members.Voters
+        .Where(voter => inputs.Votes(voter) && !inputs.IsBehind(voter))
         .Select(voter => inputs.Reports.GetValueOrDefault(voter.Node) ?? new NodeReport { Node = voter.Node, Replica = new() })];
 
+    // Voters that are behind may still keep the quorum, but they spare nothing.
+    private int Least => inputs.Members.Voters.Count(inputs.Votes) > _voters / 2 ? 0 : -1;
+
     /// <summary>-1 without a quorum.</summary>
-    public int Disks => MirrorPlan.DisksSpared(
-        [.. _working.Select(voter => Math.Max(1, (int)voter.Replica.Copies)), .. new int[_voters - _working.Length]]);
+    public int Disks => Math.Max(Least, MirrorPlan.DisksSpared(
+        [.. _working.Select(voter => Math.Max(1, (int)voter.Replica.Copies)), .. new int[_voters - _working.Length]]));
 
     /// <summary>-1 without a quorum. The hosts with the most voters fail first.</summary>
     public int Hosts
@@ -24,7 +28,7 @@ internal sealed class MetadataTolerance(ClusterMap map, StatusInputs inputs)
         get
         {
             int[] hosts = [.. _working.CountBy(HostOf).Select(host => host.Value).OrderDescending()];
-            return Enumerable.Range(0, hosts.Length).Count(lost => hosts.Skip(lost).Sum() > _voters / 2) - 1;
+            return Math.Max(Least, Enumerable.Range(0, hosts.Length).Count(lost => hosts.Skip(lost).Sum() > _voters / 2) - 1);
         }
     }
 

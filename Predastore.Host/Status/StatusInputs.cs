@@ -92,6 +92,9 @@ internal sealed record StatusInputs
         ? report.Replica is { } replica && replica.Incarnation == voter.Incarnation && ReplicaRoles.Votes(replica.Role)
         : VotesWithoutReport(voter.Node);
 
+    /// <summary>True if it <see cref="Votes"/>, but is so far behind that it cannot stand in for another voter.</summary>
+    public bool IsBehind(ReplicaId voter) => Votes(voter) && Reports.GetValueOrDefault(voter.Node)?.Replica is { Behind: true };
+
     /// <summary>True if only its report is missing. Raft does not need the data port.</summary>
     public bool VotesWithoutReport(uint node) => Rows is not null && Responding.Contains(node);
 }

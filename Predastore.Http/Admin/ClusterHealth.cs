@@ -42,7 +42,8 @@ public static class ClusterHealth
         if (status.FeatureLevel is null || status.BrokenLinks is not null)
             return false;
         NodeStatus[] leaving = [.. status.Nodes.Where(node => node.Stopping || node.Node == status.AnsweredBy)];
-        int voters = status.Raft.VotersReachable - leaving.Count(node => ReplicaRoles.Votes(node.Replica?.Role));
+        int voters = status.Raft.VotersReachable - status.Nodes.Count(
+            node => ReplicaRoles.Votes(node.Replica?.Role) && (node.Replica!.CatchingUp || leaving.Contains(node)));
         StorageStatus[] used = [.. status.Storages.Where(disk => !disk.Unused)];
         StorageStatus[] gone = [.. used.Where(disk => Lacks(disk)
             || (disk.State is not DiskStates.Removed && leaving.Any(node => node.Node == disk.Node)))];

@@ -87,6 +87,9 @@ public sealed record ClusterStatus
 /// </summary>
 public sealed record RaftStatus(uint? Leader, ulong Term, ulong CommitIndex, int Voters, int VotersReachable)
 {
+    /// <summary>The reachable voters that do not keep up with the leader. They count as no redundancy.</summary>
+    public int VotersBehind { get; init; }
+
     /// <summary>Up-to-date copies of the metadata on the disks of a single voter; null if it keeps no such copies.</summary>
     public int? Copies { get; init; }
 
@@ -170,7 +173,11 @@ public sealed record JobStatus(
     DateTimeOffset? LastFaultAt);
 
 /// <summary>One metadata replica. <paramref name="Role"/> is <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> or <c>halted</c>.</summary>
-public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, ulong AppliedIndex);
+public sealed record ReplicaStatus(string Role, ulong Term, ulong CommitIndex, ulong AppliedIndex)
+{
+    /// <summary>True while it lacks recent changes, even briefly. It then cannot stand in for a node that stops.</summary>
+    public bool CatchingUp { get; init; }
+}
 
 /// <summary>One disk.</summary>
 /// <param name="State"><c>ok</c>, <c>low</c> (on space), <c>full</c>, <c>fenced</c>, <c>healing</c>, <c>draining</c>,

@@ -237,6 +237,14 @@ groups:
           summary: "Voters of the metadata group are missing: {{ $labels.subject }}"
           description: "Bring their hosts back. A new replica becomes a voter by itself once it has caught up. Next: s3d status --verbose"
 
+      - alert: PredastoreReplicaBehind
+        expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replica-behind"}[2m])) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: "A metadata replica is behind the others: {{ $labels.subject }}"
+          description: "Stop no other host until it has caught up. If it does not, check the space and the speed of its drive, and its network. Next: s3d status --verbose"
+
       - alert: PredastoreReplicaWaiting
         expr: max by (job, code, subject) (max_over_time(predastore_problem_alerting{code="replica-waiting"}[2m])) == 1
         labels:

@@ -18,7 +18,7 @@ internal sealed class IncomingState : IDisposable
     public IncomingState(StateDirectories states, LogPosition position)
     {
         (_states, _name, Position) = (states, states.NextName(), position);
-        states.CreateEmpty(_name);
+        states.BeginIncoming(_name);
     }
 
     /// <summary>Where the snapshot must stand.</summary>
@@ -45,7 +45,7 @@ internal sealed class IncomingState : IDisposable
 
         Database.Flush();
         Close();
-        _states.Sync();
+        _states.EndIncoming(_name);
         _isClosed = true;
         return _name;
     }

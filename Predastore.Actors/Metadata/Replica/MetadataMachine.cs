@@ -88,8 +88,8 @@ public sealed class MetadataMachine : IStateMachine
     {
         Close();
         _disk.CreateDirectory(_root);
-        _states.DeleteOutgoing();
         string name = StateDirectories.NameOf(folder);
+        _states.DeleteTransfers(name);
         foreach (string other in _states.Others(name))
             SetAside(other, $"the journal does not name {PathOf(other)}", wasInUse: false);
         bool isNew = false;

@@ -12,6 +12,9 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
 {
     private const string Prefix = "state-", OutgoingPrefix = ReplicaFolder.OutgoingPrefix;
 
+    // An empty file in a directory whose snapshot has not arrived completely.
+    private const string IncomingMark = "INCOMING";
+
     private int _outgoing;
 
     /// <summary>The directory that a journal means by a name, which is empty before the first snapshot.</summary>
@@ -72,15 +75,23 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
         return databases.Open(PathOf(name), new OrderedKvOptions(WriteAheadLog: false) { Precheck = precheck });
     }
 
-    /// <summary>After a power loss an old database may exist under a new name. Its rows must not mix with the new ones.</summary>
-    public void CreateEmpty(string name)
+    /// <summary>Creates the directory for a snapshot. Without <see cref="EndIncoming"/>, the next start deletes it.</summary>
+    public void BeginIncoming(string name)
     {
-        databases.Delete(PathOf(name));
+        // After a power loss an old database may exist under a new name. Its rows must not mix with the new ones.
+        Delete(name);
         disk.CreateDirectory(PathOf(name));
+        disk.Open(MarkOf(name), DiskOpenMode.CreateNew).Dispose();
+        disk.SyncDirectory(PathOf(name));
     }
 
-    /// <summary>Makes the names of the directories durable.</summary>
-    public void Sync() => disk.SyncDirectory(root);
+    /// <summary>Makes a received snapshot a state, durably.</summary>
+    public void EndIncoming(string name)
+    {
+        disk.DeleteFile(MarkOf(name));
+        disk.SyncDirectory(PathOf(name));
+        disk.SyncDirectory(root);
+    }
 
     /// <summary>Takes a checkpoint beside the states. Null if the rows have to be sent instead.</summary>
     public TableSource? TakeTables(MetadataStore store, Action<KvException> damaged)
@@ -101,9 +112,12 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
         }
     }
 
-    /// <summary>Deletes the checkpoints that a crash has left. They keep replaced tables on the disk.</summary>
-    public void DeleteOutgoing()
+    /// <summary>Deletes what a crash has left of sent and received snapshots. It would block the next one.</summary>
+    /// <param name="inUse">The directory that the journal names.</param>
+    public void DeleteTransfers(string inUse)
     {
+        foreach (string name in Names().Where(name => name != inUse && disk.Exists(MarkOf(name))))
+            Delete(name);
         foreach (string name in disk.List(root).Where(name => name.StartsWith(OutgoingPrefix, StringComparison.Ordinal)))
             disk.DeleteDirectory(PathOf(name));
     }
@@ -113,6 +127,8 @@ internal sealed class StateDirectories(string root, IDisk disk, IOrderedKvFactor
         databases.Delete(PathOf(name));
         disk.DeleteDirectory(PathOf(name));
     }
+
+    private string MarkOf(string name) => Path.Combine(PathOf(name), IncomingMark);
 
     private IEnumerable<string> Names() => disk.List(root).Where(name => name.StartsWith(Prefix, StringComparison.Ordinal));
 }

@@ -88,7 +88,7 @@ internal sealed class TableSink(IDisk disk, IncomingState state) : ISnapshotSink
 
         // The replica cannot work without it, so it may go below all floors. But the journal must still be able to record it.
         return budget.Space.TotalBytes > 0 && _bytesLeft > budget.LastResortRoom
-            ? throw new IOException($"the snapshot has {_bytesLeft >> 20} MiB, and {state.Directory} has room for only "
+            ? throw new DiskFullException($"the snapshot has {_bytesLeft >> 20} MiB, and {state.Directory} has room for only "
                 + $"{budget.LastResortRoom >> 20} MiB; free space on that disk, or replace it with a larger one")
             : Part.FileHeader;
     }

@@ -62,6 +62,13 @@ internal sealed class Quarantine(IDisk disk, string parent)
             disk.DeleteDirectory(entry);
     }
 
+    /// <summary>Deletes the oldest entry, for a snapshot that does not fit. Other replicas must have proved a quorum.</summary>
+    public void DeleteOldest()
+    {
+        if (Entries.FirstOrDefault() is { } entry)
+            disk.DeleteDirectory(entry);
+    }
+
     private long BytesOf(string replica)
         => disk.UsedBytes(ReplicaFolder.StateOf(replica)) + disk.UsedBytes(ReplicaFolder.JournalOf(replica));
 

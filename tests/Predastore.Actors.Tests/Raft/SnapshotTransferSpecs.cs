@@ -108,6 +108,32 @@ public sealed class SnapshotTransferSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(["quarantine", "state-0"], Folders);
     }
 
+    [Fact]
+    public async Task Start_should_delete_the_remains_of_an_interrupted_snapshot()
+    {
+        // A sink that is never disposed stands for a process that was killed.
+        _machine.ReceiveTables(new LogPosition(1, 1))
+            .Write([.. TableFormat.Header(new LogPosition(1, 1), 5, 2), .. TableFormat.FileHeader("000001.sst", 0), 0, 0, 0, 0]);
+        Assert.True(File.Exists(Path.Combine(State, "state-1", "000001.sst")));
+
+        await _bench.StartAsync();
+
+        Assert.Equal(["state-0"], Folders);
+    }
+
+    [Fact]
+    public async Task Replica_should_report_why_it_cannot_store_a_snapshot_until_it_has_one()
+    {
+        _bench.From(Leader, new RaftMessage { Type = MessageType.MessageHeartbeat, Term = 1, LogIndex = 1, Boots = _boots,
+            Process = Process });
+
+        await Assert.ThrowsAsync<ShardException>(() => SendAsync(_rows[..^9]));
+        await ShellBench.UntilAsync(() => _bench.Group.Status is { IsBehind: true, SnapshotFailure.Reason: "the snapshot is truncated" });
+
+        await SendAsync(_rows);
+        await ShellBench.UntilAsync(() => _bench.Group.Status is { IsBehind: false, SnapshotFailure: null });
+    }
+
     private async Task CountOnAsync(int counts, ulong process = Process)
     {
         for (int count = 0; count < counts; count++)

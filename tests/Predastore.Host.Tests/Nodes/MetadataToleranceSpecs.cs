@@ -21,6 +21,25 @@ public sealed class MetadataToleranceSpecs : ThreeNodeStatus
         Assert.Equal((-1, -1), Spared());
     }
 
+    [Fact]
+    public void Voter_that_is_behind_should_spare_nothing()
+    {
+        Count(([2, 1, 0, 1, 1, 1], 12));
+        Assert.True(ClusterHealth.CanSpareAnswerer(Make()));
+        Reports[3].Replica.Readable = false;
+        Assert.Equal(((1, 1), false), (Spared(), ClusterHealth.CanSpareAnswerer(Make())));
+
+        (Reports[3].Replica.Behind, Reports[3].Replica.Applied, Reports[3].Replica.SnapshotFailure) = (true, 40, "no room");
+
+        Assert.Equal(((0, 0), 3, 1), (Spared(), Make().Raft.VotersReachable, Make().Raft.VotersBehind));
+        Assert.Equal(ClusterHealth.Critical, Make().Health);
+        Assert.EndsWith(
+            "is 60 commands behind, so one more failure stops all requests. It cannot store its snapshot: no room.",
+            Make().Problems!.Single(problem => problem.Code == "replica-behind").Message);
+        Reports[2].Replica.Behind = true;
+        Assert.Equal(((0, 0), ClusterHealth.Critical), (Spared(), Make().Health));
+    }
+
     [Theory]
     [InlineData(4, 1, 2, "its voters get mirrors only after 's3d admin upgrade finish'")]
     [InlineData(5, 1, 1, "nodes 1, 2, 3 can keep it on only 1 drive")]

@@ -70,6 +70,7 @@ public abstract class ThreeNodeStatus
         Replica = new ReplicaReport
         {
             Role = role,
+            Readable = true,
             Term = 5,
             Commit = 100,
             Applied = 100,
