@@ -58,7 +58,7 @@ internal static class OpenFiles
         int surplus = files - Need(nodes).Enough;
         int rest = (nodes[0].Cluster.Nodes.Count > 1 ? Math.Min(surplus, surplus / 2) : surplus) + (nodes.Count * ClientsMax);
         int connections = Math.Min(limits.ConnectionsMax, Math.Max(rest, files / 4) / nodes.Count);
-        return limits with { ConnectionsMax = connections, IdleConnectionsMax = Math.Min(limits.IdleConnectionsMax, Math.Max(1, connections / 2)) };
+        return limits with { ConnectionsMax = connections };
     }
 
     // Every segment of a disk is open.

@@ -8,11 +8,11 @@ namespace Predastore.Http.Requests;
 /// </summary>
 public sealed record S3Limits
 {
-    /// <summary>Connections open at once; more are closed when they come.</summary>
+    /// <summary>Connections open at once. Further clients wait.</summary>
     public int ConnectionsMax { get; init; } = MachineLimits.Current.Connections;
 
-    /// <summary>Connections without a request at once; when there are more, those that have been idle for longest are ended.</summary>
-    public int IdleConnectionsMax { get; init; } = Math.Min(1_000, MachineLimits.Current.Connections / 2);
+    /// <summary>As <see cref="Idle"/>, while another client waits. Twice as long before the first request.</summary>
+    public TimeSpan IdleWhenFull { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Gives the memory of the requests in progress.</summary>
     public MachineLimits Machine { get; init; } = MachineLimits.Current;

@@ -5,11 +5,13 @@ using Predastore.Shards;
 
 namespace Predastore.Http.Server;
 
-/// <summary>Accepts the connections of clients for Kestrel, each as a <see cref="ClientConnection"/>.</summary>
-internal sealed class ClientTransport(DoorSockets sockets, MachineLimits machine) : IConnectionListenerFactory, IDisposable
+/// <summary>
+/// Accepts the connections of clients for Kestrel, each as a <see cref="ClientConnection"/>. While the server is full, further
+/// clients wait in the queue of the listening socket, which is as long as the system allows.
+/// </summary>
+internal sealed class ClientTransport(DoorSockets sockets, OpenConnections connections, MachineLimits machine)
+    : IConnectionListenerFactory, IDisposable
 {
-    private const int Backlog = 512;
-
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(10);
 
     private readonly BlockPool _blocks = new(machine);
@@ -19,8 +21,8 @@ internal sealed class ClientTransport(DoorSockets sockets, MachineLimits machine
         try
         {
             Socket socket = sockets.Listen(endpoint);
-            socket.Listen(Backlog);
-            return new(new Listener(socket, _blocks, machine.BodyBufferBytes));
+            socket.Listen();
+            return new(new Listener(socket, connections, _blocks, machine.BodyBufferBytes));
         }
         catch (SocketException error) when (error.SocketErrorCode == SocketError.AddressAlreadyInUse)
         {
@@ -30,7 +32,8 @@ internal sealed class ClientTransport(DoorSockets sockets, MachineLimits machine
 
     public void Dispose() => _blocks.Dispose();
 
-    private sealed class Listener(Socket socket, BlockPool blocks, int unreadBytesMax) : IConnectionListener
+    private sealed class Listener(Socket socket, OpenConnections connections, BlockPool blocks, int unreadBytesMax)
+        : IConnectionListener
     {
         public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
 
@@ -43,7 +46,9 @@ internal sealed class ClientTransport(DoorSockets sockets, MachineLimits machine
                 {
                     accepted = await socket.AcceptAsync(cancellationToken);
                     accepted.NoDelay = true;
-                    return new ClientConnection(accepted, blocks, unreadBytesMax);
+                    var connection = new ClientConnection(accepted, blocks, unreadBytesMax);
+                    await connections.AdmitAsync(() => socket.SafeHandle.IsClosed);
+                    return connection;
                 }
                 catch (ObjectDisposedException)
                 {

@@ -35,15 +35,15 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     private readonly WebApplication _app;
     private readonly DoorSockets _sockets;
-    private readonly PoliteClosing _closing;
+    private readonly OpenConnections _connections;
     private readonly S3Metrics _metrics;
     private readonly BucketLogs _logs;
     private readonly VaultKeyring? _vaultKeys;
     private bool _closed;
 
     private S3Endpoint(
-        WebApplication app, DoorSockets sockets, PoliteClosing closing, S3Metrics metrics, BucketLogs logs, VaultKeyring? vaultKeys) =>
-        (_app, _sockets, _closing, _metrics, _logs, _vaultKeys) = (app, sockets, closing, metrics, logs, vaultKeys);
+        WebApplication app, DoorSockets sockets, OpenConnections open, S3Metrics metrics, BucketLogs logs, VaultKeyring? vaultKeys) =>
+        (_app, _sockets, _connections, _metrics, _logs, _vaultKeys) = (app, sockets, open, metrics, logs, vaultKeys);
 
     /// <summary>The services that its requests share.</summary>
     public required Gate Gate { get; init; }
@@ -84,12 +84,11 @@ public sealed class S3Endpoint : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
 
         var sockets = new DoorSockets(options.ReservedPorts);
+        var connections = new OpenConnections(options.Limits, options.Time, options.IsAlone);
         builder.Services.RemoveAll<IConnectionListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory>(_ => new ClientTransport(sockets, options.Limits.Machine));
-        var idle = new IdleConnections(options.Limits.IdleConnectionsMax);
-        var closing = new PoliteClosing(options.Time, options.IsAlone);
+            .AddSingleton<IConnectionListenerFactory>(_ => new ClientTransport(sockets, connections, options.Limits.Machine));
         ListenOptions? s3 = null, consolePort = null;
-        builder.WebHost.ConfigureKestrel(kestrel => (s3, consolePort) = Configure(kestrel, options, idle, closing));
+        builder.WebHost.ConfigureKestrel(kestrel => (s3, consolePort) = Configure(kestrel, options, connections));
         BackgroundJobs jobs = options.Jobs ?? new BackgroundJobs(options.Loggers.CreateLogger<BackgroundJobs>(), options.Time);
         VaultClient? vault = options.Vault is { } settings ? new VaultClient(settings) : null;
         VaultWatch? watch = vault is null ? null : new(vault, options.Time, options.Loggers.CreateLogger<VaultWatch>());
@@ -121,11 +120,11 @@ public sealed class S3Endpoint : IAsyncDisposable
             => ConsoleDoor.IsFor(http) ? console.HandleAsync(http)
             : options.Console is not null && IsBrowserAtRoot(http.Request, options) ? links.SendToConsole(http)
             : pipeline.HandleAsync(http)));
-        app.Run(http => closing.ServeAsync(http, counted => idle.ServeAsync(counted, serve)));
+        app.Run(http => connections.ServeAsync(http, serve));
         await app.StartAsync(cancel);
         Job[] own = [keys.Job, gate.Reads.Job];
         Task running = jobs.RunAsync(watch is null ? own : [.. own, watch.Job], app.Lifetime.ApplicationStopping);
-        return new S3Endpoint(app, sockets, closing, metrics, logs, vaultKeys)
+        return new S3Endpoint(app, sockets, connections, metrics, logs, vaultKeys)
         {
             Gate = gate, Inner = new InnerDoor(gate, options.Health, pipeline.HandleAsync), Vault = watch, Jobs = running, Ending = ending,
             Links = ends, Site = site,
@@ -148,7 +147,7 @@ public sealed class S3Endpoint : IAsyncDisposable
 
         // One slow client can take all the time, so write what is there first.
         Task writing = _logs.DeliverAllAsync(limit);
-        int left = await _closing.EndAllAsync(limit);
+        int left = await _connections.EndAllAsync(limit);
         await writing;
         await Gate.Reads.DrainAsync(limit);
         await _logs.DeliverAllAsync(limit);
@@ -176,7 +175,7 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     // Returns the listeners that the links of the console lead to.
     private static (ListenOptions? S3, ListenOptions? Console) Configure(
-        KestrelServerOptions kestrel, S3EndpointOptions options, IdleConnections idle, PoliteClosing closing)
+        KestrelServerOptions kestrel, S3EndpointOptions options, OpenConnections connections)
     {
         kestrel.AddServerHeader = false;
         kestrel.AllowSynchronousIO = false;
@@ -185,9 +184,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
         kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
         SetLimits(kestrel.Limits, options.Limits);
-        kestrel.ConfigureEndpointDefaults(listen => listen
-            .Use(next => connection => closing.HoldAsync(connection, next))
-            .Use(next => connection => idle.HoldAsync(connection, next)));
+        kestrel.ConfigureEndpointDefaults(listen => listen.Use(next => connection => connections.HoldAsync(connection, next)));
         ListenOptions? https = null, console = null, plain = null;
         if (options.Endpoint is not null)
         {
@@ -265,7 +262,6 @@ public sealed class S3Endpoint : IAsyncDisposable
 
     private static void SetLimits(KestrelServerLimits kestrel, S3Limits limits)
     {
-        kestrel.MaxConcurrentConnections = limits.ConnectionsMax;
         kestrel.MaxConcurrentUpgradedConnections = 0;
         kestrel.RequestHeadersTimeout = limits.Headers;
         kestrel.KeepAliveTimeout = limits.Idle;

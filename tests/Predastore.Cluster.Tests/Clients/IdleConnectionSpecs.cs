@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net.Security;
 using Amazon.S3;
 using Predastore.Cluster.Tests.Harness;
-using Predastore.Http.Requests;
 using Predastore.Testing;
 using Xunit.Abstractions;
 
@@ -18,7 +17,6 @@ public sealed class IdleConnectionSpecs(SharedCluster shared, ITestOutputHelper 
     private const string Bucket = "idle-connections";
     private const int AtOnce = 16;
     private const long BytesPerConnectionMax = 64 << 10;
-    private const long BytesMax = 100 << 20;
 
     private static readonly string? Asked = Environment.GetEnvironmentVariable("IDLE_CONNECTIONS");
     private static readonly int Reads = Asked is null ? 5 : 200;
@@ -45,7 +43,7 @@ public sealed class IdleConnectionSpecs(SharedCluster shared, ITestOutputHelper 
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{Connections} idle connections: {held >> 20} MiB, reads p99 {beside.TotalMilliseconds:F1} ms, without {alone.TotalMilliseconds:F1} ms"));
-            Assert.InRange(held, long.MinValue, Math.Min(Connections * BytesPerConnectionMax, BytesMax));
+            Assert.InRange(held, long.MinValue, Connections * BytesPerConnectionMax);
             SpeedGoal.Check(beside <= WellBehaved.SlowerMax * alone, $"p99 {beside}, and {alone} alone");
 
             // Those that came last still stand and are served.
@@ -53,8 +51,6 @@ public sealed class IdleConnectionSpecs(SharedCluster shared, ITestOutputHelper 
             byte[] answer = new byte[12];
             await idle[^1]!.ReadExactlyAsync(answer);
             Assert.Equal("HTTP/1.1 200"u8.ToArray(), answer);
-            if (Connections > new S3Limits().IdleConnectionsMax)
-                Assert.Equal(0, await idle[0]!.ReadAsync(answer));
         }
         finally
         {

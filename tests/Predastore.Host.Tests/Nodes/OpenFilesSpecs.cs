@@ -32,7 +32,7 @@ public sealed class OpenFilesSpecs
         Assert.Equal(new S3Limits(), OpenFiles.ForClients(Node, null));
         Assert.Equal(new S3Limits(), OpenFiles.ForClients(Node, 1 << 20));
         Assert.InRange(OpenFiles.ForClients(Node, enough).ConnectionsMax, 1000, enough / 2);
-        Assert.Equal((250, 125), (OpenFiles.ForClients(Node, 1000).ConnectionsMax, OpenFiles.ForClients(Node, 1000).IdleConnectionsMax));
+        Assert.Equal(250, OpenFiles.ForClients(Node, 1000).ConnectionsMax);
     }
 
     [SkippableFact]

@@ -21,6 +21,8 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
     private static readonly S3Limits FastReaders = new() { RateGrace = Grace, AnswerBytesPerSecondMin = 16 << 20 };
 
+    private static readonly byte[] Live = "GET /_/health/live HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray();
+
     private readonly Stack<WireDoor> _doors = new();
 
     private WireDoor Door => _doors.Peek();
@@ -48,7 +50,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
         Assert.Equal(TimeSpan.FromSeconds(10), limits.Handshake);
         Assert.Equal(TimeSpan.FromSeconds(120), limits.Idle);
         Assert.Equal(TimeSpan.FromSeconds(30), limits.BodyIdle);
-        Assert.Equal((20_000, 1_000), (limits.ConnectionsMax, limits.IdleConnectionsMax));
+        Assert.Equal((20_000, 5), (limits.ConnectionsMax, limits.IdleWhenFull.TotalSeconds));
         Assert.Equal((8192, 128), (limits.HeaderBytesMax, limits.StreamsPerConnectionMax));
         Assert.Equal((100, 100, 30), (limits.BodyBytesPerSecondMin, limits.AnswerBytesPerSecondMin, limits.RateGrace.TotalSeconds));
     }
@@ -78,70 +80,51 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task F20_longest_idle_connections_should_make_room_and_requests_go_on()
+    public async Task F20_idle_connection_should_make_room_and_a_request_go_on()
     {
-        await using WireDoor door = await WireDoor.StartAsync(new S3Limits { IdleConnectionsMax = 3 });
-        Assert.Equal(200, (await door.Call("PUT", "/bucket").SendAsync()).Status);
-        int before = door.Store.Bodies;
-        var clients = new List<TcpClient>();
-        try
-        {
-            S3Call put = door.Call("PUT", "/bucket/key") with { Payload = "UNSIGNED-PAYLOAD", Length = 10 };
-            clients.Add(await SendAsync(Encoding.Latin1.GetBytes(put.Head), door));
-            await Waiting.UntilAsync(() => door.Store.Bodies > before, "the oldest connection has a request");
-            byte[] live = "GET /_/health/live HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray();
-            for (int i = 0; i < 5; i++)
-            {
-                clients.Add(await SendAsync(live, door));
-                Assert.Equal(200, (await AnswerAsync(clients[^1])).Status);
-            }
+        await LimitAsync(new S3Limits { ConnectionsMax = 2, IdleWhenFull = Short / 10 });
+        int before = Door.Store.Bodies;
+        using TcpClient busy = await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 10 }).Head));
+        await Waiting.UntilAsync(() => Door.Store.Bodies > before, "the oldest connection has a request");
+        using TcpClient idle = await SendAsync(Live);
+        Assert.Equal(200, (await AnswerAsync(idle)).Status);
 
-            await Waiting.UntilAsync(() => clients.Count(IsEnded) == 2, "two of five have made room");
-            Assert.False(IsEnded(clients[0]) || IsEnded(clients[^1]));
-            foreach (TcpClient client in clients[1..].Where(client => !IsEnded(client)))
-            {
-                await client.GetStream().WriteAsync(live);
-                Assert.Equal(200, (await AnswerAsync(client)).Status);
-            }
+        using TcpClient late = await SendAsync(Live);
 
-            await clients[0].GetStream().WriteAsync(new byte[10]);
-            Assert.Equal(200, (await AnswerAsync(clients[0])).Status);
-        }
-        finally
-        {
-            clients.ForEach(client => client.Dispose());
-        }
+        Assert.Equal(200, (await AnswerAsync(late)).Status);
+        await Waiting.UntilAsync(() => IsEnded(idle), "the idle connection has made room");
+        await busy.GetStream().WriteAsync(new byte[10]);
+        Assert.Equal(200, (await AnswerAsync(busy)).Status);
     }
 
     [Fact]
-    public async Task F20_longest_idle_connection_of_http2_should_make_room()
+    public async Task F20_idle_connection_of_http2_should_make_room()
     {
-        await using WireDoor door = await WireDoor.StartAsync(new S3Limits { IdleConnectionsMax = 1 });
-        await using RawHttp2 first = await RawHttp2.ConnectAsync(door);
-        await using RawHttp2 second = await RawHttp2.ConnectAsync(door);
+        await LimitAsync(new S3Limits { ConnectionsMax = 1, IdleWhenFull = Short / 10 });
+        await using RawHttp2 first = await RawHttp2.ConnectAsync(Door);
+        await using RawHttp2 second = await RawHttp2.ConnectAsync(Door);
         await DrainAsync(first.Stream).WaitAsync(Patience);
     }
 
     [Fact]
-    public async Task S17_connection_over_the_cap_should_be_closed_at_once()
+    public async Task S17_crowd_over_the_cap_should_take_turns_and_lose_no_request()
     {
-        await LimitAsync(new S3Limits { ConnectionsMax = ConnectionsMax });
+        await LimitAsync(new S3Limits { ConnectionsMax = 4, IdleWhenFull = Patience / 2 });
         var clients = new List<TcpClient>();
         try
         {
-            // Each has a request under way, so that none ends meanwhile.
-            Door.Store.BeforeBody = cancel => Task.Delay(Patience, cancel);
-            for (int i = 0; i < ConnectionsMax; i++)
-                clients.Add(await SendAsync(Encoding.Latin1.GetBytes((Put with { Length = 2 << 20 }).Head)));
-            await Waiting.UntilAsync(() => Door.Store.Bodies > ConnectionsMax, "all connections are in use");
-            using var one = new TcpClient();
-            await one.ConnectAsync(Door.Plain);
-            Assert.InRange(await EndAsync(one), TimeSpan.Zero, Short);
+            // All connect before any of them sends, and none leaves by itself.
+            for (int i = 0; i < 40; i++)
+                clients.Add(await SendAsync([]));
+            foreach (TcpClient client in clients)
+            {
+                await client.GetStream().WriteAsync(Live);
+                Assert.Equal(200, (await AnswerAsync(client)).Status);
+            }
         }
         finally
         {
             clients.ForEach(client => client.Dispose());
-            Door.Store.BeforeBody = _ => Task.CompletedTask;
         }
     }
 
