@@ -25,8 +25,8 @@ namespace Predastore.Http.Identity;
 /// <param name="time">For keys that expire.</param>
 public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKeys masters, TimeProvider time)
 {
-    // What any key takes, and how much larger than its text a compiled policy is. Each key has its own compiled policies.
-    private const int KeyBytes = 2 << 10, Expansion = 6;
+    // What any key takes. Its policies count too, because it keeps them alive after their cache has dropped them.
+    private const int KeyBytes = 2 << 10;
     private const int WaitingMax = 10_000;
     private const int AskedMax = 20;
 
@@ -264,7 +264,7 @@ public sealed class Identities(FixedAccounts file, IObjectStore store, MasterKey
     }
 
     private void Keep(string name, AccessKey key, long policyBytes)
-        => _keys.Set(name, key, (int)Math.Min(KeyBytes + (Expansion * policyBytes), int.MaxValue));
+        => _keys.Set(name, key, (int)Math.Min(KeyBytes + (CompiledPolicies.Expansion * policyBytes), int.MaxValue));
 
     private AccessKey? Make(string id, PrincipalBuilder rows, ulong readAt)
     {

@@ -24,7 +24,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
     private readonly Dictionary<(IdentityType, string), IdentityRow> _rows = rows.Where(row => row.Id.Length > 0)
         .GroupBy(row => (row.Kind, row.Id)).ToDictionary(group => group.Key, group => group.First());
 
-    /// <summary>The length of all stored policies that it has compiled so far.</summary>
+    /// <summary>The length of all stored policies that it has used so far.</summary>
     public long CompiledBytes { get; private set; }
 
     public IdentityRow? Find(IdentityType kind, string id) => _rows.GetValueOrDefault((kind, id));
@@ -102,7 +102,7 @@ internal sealed class PrincipalBuilder(IEnumerable<IdentityRow> rows)
 
     /// <summary>A policy of an identity that was saved.</summary>
     public static Policy Compile(ReadOnlySpan<byte> text, string name, PolicyScope scope = PolicyScope.Account)
-        => Policy.Compile(PolicyTexts.Read(text, PolicyKind.Identity), name, (ActionScope)scope);
+        => CompiledPolicies.Of(text, name, scope);
 
     /// <summary>The policy of a key or session. It grants nothing by itself, so it needs no stored scope.</summary>
     public static Policy CompileBound(ReadOnlySpan<byte> text, string name) => Compile(text, name, PolicyScope.Cluster);

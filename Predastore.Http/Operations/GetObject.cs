@@ -80,11 +80,13 @@ internal static class GetObject
         throw StoreResults.ErrorOf(found.Code, found.Message);
     }
 
-    // Reading the rows of 64 parts would cost more than a small range itself. With If-Range the response may be the whole object.
+    // Reading the rows of 64 parts would cost more than a small range or a HEAD. With If-Range the response may be the whole object.
     private static GetVersion QueryOf(S3Request request, uint part)
     {
         var query = new GetVersion { Bucket = request.Bucket, Key = request.Key, VersionId = request.VersionId, PartNumber = part };
-        if (request.Header("If-Range") is not null || !ByteRange.TryParse(request.Header("Range"), out ByteRange range))
+        if (HttpMethods.IsHead(request.Http.Request.Method) && request.Store.FeatureLevel >= Feature.PartsOfRange)
+            query.LastByte = 0;
+        if (query.HasLastByte || request.Header("If-Range") is not null || !ByteRange.TryParse(request.Header("Range"), out ByteRange range))
             return query;
         query.Offset = (ulong)(range.First ?? 0);
         if (range.Suffix is { } suffix)
