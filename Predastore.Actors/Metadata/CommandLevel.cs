@@ -143,6 +143,7 @@ public static class CommandLevel
         Feature.Links,
         OfForeignCopies(change),
         From(Feature.CarriedTokens, change.TokenNonce != 0),
+        From(Feature.WatchedKeys, change.Unwatch.Count > 0 || change.Acknowledged.Any(row => row.Watch is not null)),
         From(Feature.FullComparisons, change.Check is { Repair: true } or { Skipped: not null }),
         From(Feature.FullComparisons, change.Compared is { } range
             && (range.Skipped is not null || range.Findings.Any(one => one is not { Outrank: null, Displaced: null }))));
@@ -151,6 +152,7 @@ public static class CommandLevel
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
         From(Feature.Administrators, change.HasPeerLevel),
+        From(Feature.SiteTasks, change.HasResume),
         From(Feature.SafeRejoin, change is { StandbySeenMs: not 0 } or { Settle: { HasChanges: true } or { Kept.Count: > 0 } }),
         From(Feature.MinioOriginals, change.Piece?.Page?.Items.Any(setting => setting.Identity?.Minio is not null) == true),
         .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),

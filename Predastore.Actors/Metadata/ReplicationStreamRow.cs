@@ -6,8 +6,21 @@ namespace Predastore.Actors.Metadata;
 /// <content>The progress of a replication stream.</content>
 public sealed partial class ReplicationStreamRow
 {
+    /// <summary>True for an active stream to the other site.</summary>
+    internal bool IsOfSite => Site && State == ReplicationStreamState.Active;
+
     /// <summary>True if the backlog has entries that have not failed.</summary>
     internal bool HasWaiting => Backlog > Failing;
+
+    /// <summary>
+    /// True if it has no work, and adds nothing to the progress of a site. An index lists all others, so this is a rule of the
+    /// state machine.
+    /// </summary>
+    internal bool IsQuiet => this is
+    {
+        State: ReplicationStreamState.Active, Paused: false, Backlog: 0, Scanning: false, Error: null, Watched: 0, Check: null,
+        Checked: null or { Extra: 0 },
+    };
 
     /// <summary>
     /// The recovery point: every write that was acknowledged to a client before this time is at the target, or is superseded by

@@ -7,7 +7,7 @@ public sealed partial class SiteRow
     public const string SessionKeyId = "sessions";
 
     /// <summary>True if clients may write.</summary>
-    public bool TakesWrites => Role is SiteRole.SiteNone or SiteRole.SitePrimary;
+    public bool TakesWrites => !AwaitsTasks && Role is SiteRole.SiteNone or SiteRole.SitePrimary;
 
     /// <summary>True for the site that sends.</summary>
     public bool Leads => Role is SiteRole.SitePrimary or SiteRole.SiteDraining;

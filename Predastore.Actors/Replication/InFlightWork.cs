@@ -67,7 +67,9 @@ internal sealed class InFlightWork(
         {
             // While long transfers hold all permits, the pass continues without its large versions.
             TimeSpan waitMax = _hasSkippedLarge ? TimeSpan.Zero : LargeWaitMax;
-            if (await AcquireAsync(read.Remote.LargeTransfers, waitMax).ConfigureAwait(false) is { } permit)
+            bool isShort = rows.Sum(row => (long)row.Backlog.Size) <= ReplicationLimits.ShortBytesMax;
+            Permits permits = isShort ? read.Remote.ShortTransfers : read.Remote.LargeTransfers;
+            if (await AcquireAsync(permits, waitMax).ConfigureAwait(false) is { } permit)
                 await StartDeliveryAsync(read, rows, permit).ConfigureAwait(false);
             else
                 _hasSkippedLarge = true;

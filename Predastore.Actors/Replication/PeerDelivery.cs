@@ -1,6 +1,7 @@
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Objects;
 using Predastore.Actors.Transfers;
+using Predastore.Shards;
 
 namespace Predastore.Actors.Replication;
 
@@ -33,8 +34,13 @@ internal sealed class PeerDelivery(
         List<Item> wanted = await OfferAsync(small, item => item.Row.Version?.Inline is not null || IsNew(item.Row))
             .ConfigureAwait(false);
         await OfferAsync(wanted, _ => true).ConfigureAwait(false);
-        foreach (Item item in items.Except(small))
-            await IsolateAsync(item.Row, () => SendLargeAsync(item)).ConfigureAwait(false);
+
+        // The first request goes alone, because it carries the token. Then short versions share their round trips.
+        List<Item> large = [.. items.Except(small)];
+        bool areShort = large.TrueForAll(item => item.Row.Version.Size <= ReplicationLimits.ShortBytesMax);
+        int atOnce = areShort ? MachineLimits.Current.Scaled(ConcurrentReads) : 1;
+        foreach (Item[] group in large.Take(1).Chunk(1).Concat(large.Skip(1).Chunk(atOnce)))
+            await Task.WhenAll(group.Select(item => IsolateAsync(item.Row, () => SendLargeAsync(item)))).ConfigureAwait(false);
         return new DeliveryResult(_acknowledged, _peer);
     }
 

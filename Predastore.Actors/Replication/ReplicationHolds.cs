@@ -17,7 +17,8 @@ public static class ReplicationHolds
     /// <summary>Pauses the streams that the hold has not reached yet, and lists all streams.</summary>
     public static async Task<List<ReplicationStreamRow>> PauseAndListAsync(IObjectStore store, CancellationToken cancel)
     {
-        (List<ReplicationStreamRow> streams, QueryResult page) = await ListAsync(store, cancel).ConfigureAwait(false);
+        (List<ReplicationStreamRow> streams, QueryResult page) =
+            await ListAsync(store, onlyBusy: false, cancel).ConfigureAwait(false);
         (string hold, string flag) = (ReplicationFlags.IdOfHold(page), page.Links?.ReplicationHolds ?? "");
         ulong lastPausedId = flag.Split(' ', 2) is [var id, var flagHold] && flagHold == hold
             && ulong.TryParse(id, CultureInfo.InvariantCulture, out ulong last) ? last : 0;
@@ -40,11 +41,11 @@ public static class ReplicationHolds
     }
 
     internal static async Task<(List<ReplicationStreamRow> Streams, QueryResult LastPage)> ListAsync(
-        IObjectStore store, CancellationToken cancel)
+        IObjectStore store, bool onlyBusy, CancellationToken cancel)
     {
         List<ReplicationStreamRow> streams = [];
         var last = new QueryResult();
-        var query = new Query { ListLinks = new ListLinks { Ended = true } };
+        var query = new Query { ListLinks = new ListLinks { Ended = true, Busy = onlyBusy } };
         await foreach (QueryResult page in store.PagesAsync(query, cancel).ConfigureAwait(false))
         {
             streams.AddRange(page.Links?.Links ?? []);

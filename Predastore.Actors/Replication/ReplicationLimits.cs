@@ -14,6 +14,9 @@ public static class ReplicationLimits
     /// <summary>A single-part version up to this size is sent inside an offer. A larger one gets its own request.</summary>
     public const int SmallBytesMax = 256 << 10;
 
+    /// <summary>The transfer of a larger version up to this size is short: round trips take most of its time.</summary>
+    public const int ShortBytesMax = 2 << 20;
+
     /// <summary>The total size of the bodies in one offer.</summary>
     public const int BodiesBytesMax = 4 << 20;
 }

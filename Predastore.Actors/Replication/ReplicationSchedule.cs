@@ -32,6 +32,8 @@ internal sealed class ReplicationSchedule(TimeProvider time)
     /// <summary>Where the next retry continues among the failing backlog entries.</summary>
     public ByteString FailingCursor { get; set; } = ByteString.Empty;
 
+    public bool IsBackingOff => !HasElapsed(_failedAt, _backoff);
+
     /// <summary>True if the worker has used up its time slice and other streams are waiting.</summary>
     public bool MustYield => OthersAreWaiting && time.GetElapsedTime(WorkerStartedAt) > TimeSlice;
 
@@ -40,17 +42,21 @@ internal sealed class ReplicationSchedule(TimeProvider time)
         => stream is { State: ReplicationStreamState.Active, Scanning: false, Check: null }
         && nowMs - (stream.Checked?.EndedMs ?? stream.CreatedMs) >= ComparisonIntervalMs;
 
-    public bool NeedsWorker(ReplicationStreamRow stream, long nowMs)
+    /// <summary>Null if the stream needs no worker now.</summary>
+    public StreamNeed? NeedOf(ReplicationStreamRow stream, long nowMs) => stream switch
     {
-        if (!HasElapsed(_failedAt, _backoff))
-            return false;
-        if (stream.State == ReplicationStreamState.Removed)
-            return true;
-        if (stream.Paused)
-            return false;
-        bool hasWork = stream.Backlog > stream.Failing || stream.Scanning || stream.Check is not null;
-        return hasWork || NeedsComparison(stream, nowMs) || NeedsRetry(stream) || NeedsHeartbeat(stream);
-    }
+        _ when IsBackingOff => null,
+        { State: ReplicationStreamState.Removed } => StreamNeed.Upkeep,
+        { Paused: true } => null,
+        { HasWaiting: true, Error: null } => StreamNeed.Backlog,
+        { Error: not null } or { Scanning: true } or { Check: not null } => StreamNeed.Upkeep,
+        _ when NeedsComparison(stream, nowMs) || NeedsRetry(stream) => StreamNeed.Upkeep,
+        { Watched: > 0 } when NeedsHeartbeat(stream) => StreamNeed.Upkeep,
+
+        // The standby knows this bucket, and has nothing that a heartbeat would let it drop.
+        { Site: true, Peer: not null, Sent: 0 } => null,
+        _ => NeedsHeartbeat(stream) ? StreamNeed.Heartbeat : null,
+    };
 
     public bool NeedsHeartbeat(ReplicationStreamRow stream)
     {

@@ -4,7 +4,7 @@ namespace Predastore.Actors.Replication;
 
 /// <summary>
 /// The rollback check of one delivery. Its first request, which is an offer, carries the token, so the check costs no round trip.
-/// If the target does not accept the token, an exchange comes first. One request at a time.
+/// If the target does not accept the token, an exchange comes first. No other request may run beside the first.
 /// </summary>
 internal sealed class TokenCarrier(HistorySource history, ReplicationView view)
 {

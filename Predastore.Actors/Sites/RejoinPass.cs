@@ -58,7 +58,7 @@ internal sealed class RejoinPass(SiteContext context, CancellationToken cancel)
         var streams = new Query { ListLinks = new ListLinks() };
         await foreach (QueryResult page in context.Store.PagesAsync(streams, cancel).ConfigureAwait(false))
         {
-            foreach (ReplicationStreamRow stream in page.Links.Links.Where(SiteRecovery.IsActiveSiteStream))
+            foreach (ReplicationStreamRow stream in page.Links.Links.Where(stream => stream.IsOfSite))
                 await TransferStreamAsync(view, primary, stream).ConfigureAwait(false);
         }
 

@@ -89,6 +89,14 @@ internal sealed class SettingsSender(SiteContext context)
         {
             SiteView view = await context.ReadAsync(query.Clone(), cancel).ConfigureAwait(false);
             RequireSending(view);
+
+            // The log may not name all settings yet, and the standby would delete the others.
+            if (view.Row.Tasks.Count > 0)
+            {
+                await context.FinishTasksAsync(cancel).ConfigureAwait(false);
+                continue;
+            }
+
             if (!view.Row.HasUnconfirmed)
             {
                 _lastReplicated = view;

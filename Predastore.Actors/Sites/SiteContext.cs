@@ -23,7 +23,7 @@ public sealed record SiteContext(
     /// <summary>The name prefix of facts about root keys.</summary>
     public const string RootKeyFact = "root key ";
 
-    private const int SessionKeyBytes = 32;
+    private const int SessionKeyBytes = 32, AttemptsMax = 3;
 
     /// <summary>The settings that only the cluster file holds, as this node uses them, by human-readable name.</summary>
     public Func<IReadOnlyDictionary<string, string>> Facts { get; init; } = static () => new Dictionary<string, string>();
@@ -75,13 +75,27 @@ public sealed record SiteContext(
         return (await RunAsync(new Command { ChangeSite = change }, cancel).ConfigureAwait(false)).Site.Row;
     }
 
+    /// <summary>Does what the last change of the site has left for later commands.</summary>
+    internal Task FinishTasksAsync(CancellationToken cancel) => RunAsync(Resume(), cancel);
+
+    /// <summary>Runs a command. For a change of the site, that includes the tasks of an earlier change, and its own.</summary>
     /// <exception cref="SiteException">The state machine refuses the command.</exception>
     internal async Task<CommandResult> RunAsync(Command command, CancellationToken cancel)
     {
-        CommandResult result = await Store.ExecuteAsync(command, cancel).ConfigureAwait(false);
+        CommandResult result = await Store.ExecuteAsync(command.Clone(), cancel).ConfigureAwait(false);
+        for (int attempts = 1; result is { Code: not ResultCode.ResultOk, Site: not null } && attempts < AttemptsMax; attempts++)
+        {
+            await FinishTasksAsync(cancel).ConfigureAwait(false);
+            result = await Store.ExecuteAsync(command.Clone(), cancel).ConfigureAwait(false);
+        }
+
+        while (result is { Code: ResultCode.ResultOk, Site.Row.Tasks.Count: > 0 })
+            result = await Store.ExecuteAsync(Resume(), cancel).ConfigureAwait(false);
         return result.Code == ResultCode.ResultOk
             ? result
             : throw new SiteException(result.Message.Length > 0 ? result.Message : "The cluster refused the change with "
                 + $"{result.Code}.");
     }
+
+    private static Command Resume() => new() { ChangeSite = new ChangeSite { Resume = true } };
 }

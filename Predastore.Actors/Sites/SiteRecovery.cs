@@ -86,16 +86,14 @@ internal static class SiteRecovery
     /// <summary>Applies a change to the replication streams of all buckets to the other site.</summary>
     public static async Task ChangeStreamsAsync(this SiteContext context, ChangeLink change, CancellationToken cancel)
     {
-        (List<ReplicationStreamRow> streams, _) = await ReplicationHolds.ListAsync(context.Store, cancel).ConfigureAwait(false);
-        foreach (ReplicationStreamRow stream in streams.Where(IsActiveSiteStream))
+        (List<ReplicationStreamRow> streams, _) =
+            await ReplicationHolds.ListAsync(context.Store, onlyBusy: false, cancel).ConfigureAwait(false);
+        foreach (ReplicationStreamRow stream in streams.Where(stream => stream.IsOfSite))
         {
             await context.Store.ExecuteAsync(new Command { ChangeLink = new ChangeLink(change) { Link = stream.Id } }, cancel)
                 .ConfigureAwait(false);
         }
     }
-
-    public static bool IsActiveSiteStream(ReplicationStreamRow stream)
-        => stream is { Site: true, State: ReplicationStreamState.Active };
 
     public static Task SetFlagAsync(this SiteContext context, string flag, string value, CancellationToken cancel)
         => context.RunAsync(ReplicationFlags.Set(flag, value), cancel);

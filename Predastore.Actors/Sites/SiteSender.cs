@@ -39,6 +39,13 @@ public sealed class SiteSender(SiteContext context)
             return;
 
         SiteView view = await context.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
+        if (view.Row.Tasks.Count > 0)
+        {
+            round.Pause = BusyPause;
+            await context.FinishTasksAsync(round.Cancel).ConfigureAwait(false);
+            return;
+        }
+
         round.Pause = view.Row.Role == SiteRole.SiteNone ? UnpairedPause : NormalPause;
         round.AwaitsChange = view is { Row.Role: SiteRole.SiteNone, Page.Dropped: null };
         PeerHealth health;

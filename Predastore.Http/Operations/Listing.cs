@@ -9,7 +9,7 @@ namespace Predastore.Http.Operations;
 /// <summary>What all listings share: their parameters and how keys are written.</summary>
 internal sealed class Listing
 {
-    private const int PageMax = 1000, PartBytes = 500;
+    private const int PageMax = 1000, PartBytes = 500, EmptyPagesMax = 10;
 
     private readonly bool _encode;
 
@@ -51,7 +51,7 @@ internal sealed class Listing
     }
 
     /// <summary>Reads a page of objects, or of all versions if <paramref name="afterVersion"/> is not null.</summary>
-    public Task<QueryResult> VersionsAsync(S3Request request, string after, string? afterVersion = null)
+    public async Task<QueryResult> VersionsAsync(S3Request request, string after, string? afterVersion = null)
     {
         var list = new ListVersions
         {
@@ -64,7 +64,16 @@ internal sealed class Listing
             Brief = !ListedMetadata.IsWanted(request),
             AllVersions = afterVersion is not null,
         };
-        return PageAsync(request, new Query { ListVersions = list });
+
+        // Some clients take an empty page for an empty folder. Each query is short, so other requests get their turn between them.
+        var query = new Query { ListVersions = list };
+        for (int pages = 1; ; pages++)
+        {
+            QueryResult page = await PageAsync(request, query);
+            if (page.Entries.Count > 0 || pages == EmptyPagesMax || query.NextPage(page) is not { } next)
+                return page;
+            query = next;
+        }
     }
 
     /// <summary>A key or a part of one, as the client wants it.</summary>

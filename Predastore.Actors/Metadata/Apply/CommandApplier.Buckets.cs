@@ -10,7 +10,7 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <content>Buckets and their settings.</content>
 internal sealed partial class CommandApplier
 {
-    private const int BucketNameBytesMax = 255;
+    private const int BucketNameBytesMax = 255, EndedUploadsMax = 1000;
 
     private CommandResult Create(CreateBucket create)
     {
@@ -118,6 +118,9 @@ internal sealed partial class CommandApplier
 
         // As S3 does: open uploads do not keep a bucket alive, they end with it.
         byte[] uploads = KeySchema.OpenUploads(row.Id);
+        if (_command.DeleteBucket is not null && _context.HasFeature(Feature.BoundedBucketDeletion)
+            && _rows.Walk(uploads).Where(open => IsOfClient(open.Key)).Skip(EndedUploadsMax).Any())
+            return Refuse(ResultCode.ResultConflict, "The bucket has too many open multipart uploads. Abort them first.");
         using (IKvCursor cursor = _rows.View.CursorBefore(KeySchema.After(uploads)))
         {
             for (cursor.Seek(uploads); cursor.Valid && cursor.Key.StartsWith(uploads); cursor.Next())
@@ -135,5 +138,8 @@ internal sealed partial class CommandApplier
         _rows.Counters().Buckets--;
         _context.Rewind.OnBucketDeleted(row);
         return new CommandResult { Bucket = row };
+
+        // The gateway can neither list nor abort those of replication.
+        bool IsOfClient(byte[] key) => _rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(key)))!.Linked is null;
     }
 }

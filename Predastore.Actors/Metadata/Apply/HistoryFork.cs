@@ -65,7 +65,7 @@ internal static class HistoryFork
         {
             (stream.Paused, stream.Taken) = (true, stream.Changes);
             NewChainRescan.AfterNewOrigin(rows, stream);
-            rows.Put(KeySchema.Stream(stream.Id), stream);
+            rows.PutStream(stream);
         }
 
         HoldRows.Place(rows, reason);

@@ -28,6 +28,7 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
             new RewindSettings(context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
         if (raise is { Level: Feature.PrivateByDefault, IgnoresPublicAcls: true }) IgnorePublicAcls();
+        if (raise.Level == Feature.BusyStreams) IndexStreams();
         sites.OnLevelRaised(raise.Level);
         context.Rewind.OnLevelRaised(raise.Level);
         return Raised(cluster, raise);
@@ -55,6 +56,12 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         return program is not { } node || FeatureLevels.Serve(node.Min, node.Max, cluster.FeatureLevel)
             ? null
             : Refuse(ResultCode.ResultRefused, FeatureLevels.Refusal(node.Version, node.Min, node.Max, cluster));
+    }
+
+    private void IndexStreams()
+    {
+        foreach (ReplicationStreamRow stream in _rows.Streams())
+            _rows.IndexStream(stream.Id, !stream.IsQuiet);
     }
 
     private void IgnorePublicAcls()

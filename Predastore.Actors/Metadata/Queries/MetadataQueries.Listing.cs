@@ -5,8 +5,8 @@ using Predastore.Shards.Disk;
 namespace Predastore.Actors.Metadata.Queries;
 
 /// <content>
-/// Listings over one ordered index. They skip the rest of a delimiter group and the older versions of a key with one seek. Only a group that has
-/// nothing to show is read to its end.
+/// Listings over one ordered index. They skip the rest of a delimiter group and the older versions of a key with one seek. Among many deleted keys
+/// a page may end early, and even be empty.
 /// </content>
 public sealed partial class MetadataQueries
 {
@@ -23,14 +23,13 @@ public sealed partial class MetadataQueries
         byte[] latestOf = [];
         if (window.HasMarker)
         {
-            byte[] marker = AfterMarker(bucket, query, ref latestOf);
+            byte[] marker = AfterMarker(bucket, window.After, query, ref latestOf);
             if (marker.AsSpan().SequenceCompareTo(range) > 0) start = marker;
         }
 
         MigratingListing? moving = MigrationNeeds.Of(_rows, bucket, walked) is { } needs && !ServesLastListing(bucket)
             ? new MigratingListing(needs, query, window)
             : null;
-        int scanned = 0;
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After(range));
         cursor.Seek(start);
         while (cursor.Valid && cursor.Key.StartsWith(range))
@@ -47,17 +46,8 @@ public sealed partial class MetadataQueries
             if (moving?.Reach(row.Key) is { } need) return Moving(result, need);
             if (!query.AllVersions && row.DeleteMarker)
             {
+                if (window.EndsAtHidden(row.Key, !group.IsEmpty, _rows, result)) break;
                 PassKey(cursor, bucket.Id, row.Key);
-
-                // If very many keys have only delete markers, the page may end early and even be empty. Do not end it inside a group, because the
-                // next page would skip the rest of that group.
-                if (group.IsEmpty && ++scanned >= ScanMax)
-                {
-                    result.Truncated = true;
-                    result.NextAfter = row.Key;
-                    break;
-                }
-
                 continue;
             }
 
@@ -99,22 +89,22 @@ public sealed partial class MetadataQueries
     }
 
     // Where the page after the marker starts. With a version marker: among the versions of that key, of which the newest was then shown.
-    private byte[] AfterMarker(BucketRow bucket, ListVersions query, ref byte[] latestOf)
+    private byte[] AfterMarker(BucketRow bucket, string after, ListVersions query, ref byte[] latestOf)
     {
         ulong bucketId = bucket.Id;
-        byte[] key = KeySchema.VersionsOf(bucketId, query.After);
+        byte[] key = KeySchema.VersionsOf(bucketId, after);
         if (!query.AllVersions || query.AfterVersion.Length == 0) return KeySchema.After(key);
-        Position? position = _rows.ForeignPosition(bucket, query.After, query.AfterVersion);
+        Position? position = _rows.ForeignPosition(bucket, after, query.AfterVersion);
         if (position is null && VersionId.TryParse(query.AfterVersion, out Position parsed)) position = parsed;
-        else if (query.AfterVersion == VersionId.Null) position = _rows.NullVersion(bucketId, query.After)?.Position;
+        else if (query.AfterVersion == VersionId.Null) position = _rows.NullVersion(bucketId, after)?.Position;
 
         // The marker is gone: show the key's versions again rather than miss one.
         if (position is null) return key;
-        byte[] at = KeySchema.VersionAt(bucketId, query.After, position);
-        VersionRow? newest = _rows.Newest(bucketId, query.After);
-        if (newest is not null && KeySchema.VersionAt(bucketId, query.After, newest.Position).AsSpan().SequenceCompareTo(at) <= 0)
-            latestOf = KeySchema.Escape(query.After);
-        return newest is { IsNull: true } && _rows.SoleVersion(bucketId, query.After) is { } sole
+        byte[] at = KeySchema.VersionAt(bucketId, after, position);
+        VersionRow? newest = _rows.Newest(bucketId, after);
+        if (newest is not null && KeySchema.VersionAt(bucketId, after, newest.Position).AsSpan().SequenceCompareTo(at) <= 0)
+            latestOf = KeySchema.Escape(after);
+        return newest is { IsNull: true } && _rows.SoleVersion(bucketId, after) is { } sole
             && KeySchema.VersionAt(sole).AsSpan().SequenceCompareTo(at) <= 0 ? KeySchema.After(key) : [.. at, 0];
     }
 

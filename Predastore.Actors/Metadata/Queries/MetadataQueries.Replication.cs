@@ -6,7 +6,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <content>Replication streams, their backlogs, the versions that a comparison reads, and inbound streams.</content>
 public sealed partial class MetadataQueries
 {
-    private const int ComparisonScanMax = 5000, UncoveredPerRow = 3;
+    private const int ComparisonScanMax = 5000, UncoveredPerRow = 3, WatchedRowsMax = 100;
 
     private QueryResult Answer(ListLinks query)
     {
@@ -23,9 +23,11 @@ public sealed partial class MetadataQueries
             Holds = HoldRows.Read(_rows),
             Links = page,
         };
-        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket
-            ? _rows.Streams().Where(stream => stream.Bucket == query.Bucket)
-            : PageOf(result, [KeySchema.StreamTable], query.After, RowsMax)
+        int limit = Limit(query.Limit, RowsMax);
+        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket ? _rows.Streams().Where(stream => stream.Bucket == query.Bucket)
+            : query.Busy && result.Cluster?.FeatureLevel >= Feature.BusyStreams
+            ? _rows.StreamsAt(PageOf(result, [KeySchema.BusyStreamTable], query.After, limit))
+            : PageOf(result, [KeySchema.StreamTable], query.After, limit)
                 .Select(row => ReplicationStreamRow.Parser.ParseFrom(row.Value));
         page.Links.AddRange(streams.Where(stream => query.Ended || stream.State != ReplicationStreamState.Removed));
         if (query.WithRules)
@@ -58,6 +60,14 @@ public sealed partial class MetadataQueries
     {
         if (ResultWithStream(query.Link) is not { Links.Links: [var stream] } result)
             return Refuse(ResultCode.ResultNotFound);
+        if (query.Watched)
+        {
+            byte[] prefix = KeySchema.OfStream(KeySchema.WatchedKeyTable, stream.Id);
+            result.Links.Watched.AddRange(
+                PageOf(result, prefix, query.After, WatchedRowsMax).Select(row => WatchedKey.Parser.ParseFrom(row.Value)));
+            return result;
+        }
+
         foreach (BacklogEntry entry in BacklogPage(result, stream, query))
         {
             bool hasVersion = result.Bucket is not null && (entry.Live || query.Degraded);

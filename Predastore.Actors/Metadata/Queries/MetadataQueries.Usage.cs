@@ -36,9 +36,10 @@ public sealed partial class MetadataQueries
 
     private List<string> AccountsWithUsage()
     {
+        const int AccountsMax = 100_000;
         List<string> accounts = [];
         using IKvCursor cursor = _view.CursorBefore(KeySchema.After([KeySchema.AccountUsageTable]));
-        for (cursor.Seek([KeySchema.AccountUsageTable]); cursor.Valid && cursor.Key[0] == KeySchema.AccountUsageTable && accounts.Count < ScanMax; cursor.Next())
+        for (cursor.Seek([KeySchema.AccountUsageTable]); cursor.Valid && cursor.Key[0] == KeySchema.AccountUsageTable && accounts.Count < AccountsMax; cursor.Next())
             accounts.Add(Encoding.UTF8.GetString(cursor.Key[1..]));
         return accounts;
     }

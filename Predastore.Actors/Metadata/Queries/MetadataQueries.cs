@@ -6,8 +6,8 @@ namespace Predastore.Actors.Metadata.Queries;
 
 /// <summary>
 /// Answers queries from one consistent view. Pure: what a query asks wrongly or in vain is a code in the result. Every answer is
-/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/> but two: a delimiter group of keys
-/// that have only delete markers, because no marker leads back into a group, and the buckets of other owners.
+/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/> but that over the
+/// buckets of other owners.
 /// </summary>
 /// <remarks>Pages of objects, uploads, buckets and identities also end at <see cref="RowMemory.PageBytesMax"/>.</remarks>
 /// <param name="view">What is read; the caller disposes it.</param>
@@ -20,7 +20,7 @@ public sealed partial class MetadataQueries(IKvView view)
     public const int PartsMax = 64;
 
     /// <summary>Rows that one query looks at before it stops with a cursor to go on from.</summary>
-    public const int ScanMax = 100_000;
+    public const int ScanMax = 10_000;
 
     private static readonly MessageParser<BriefBucket> BriefParser = BriefBucket.Parser.WithDiscardUnknownFields(true);
 

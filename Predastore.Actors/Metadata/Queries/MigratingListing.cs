@@ -15,14 +15,14 @@ internal sealed class MigratingListing
     public MigratingListing(MigrationNeeds needs, ListVersions query, ListingWindow window)
     {
         (_needs, _prefix) = (needs, query.Prefix);
-        _cursor = KeyRange.StartOf(query.Prefix, query.After);
-        if (!query.After.StartsWith(query.Prefix, StringComparison.Ordinal))
+        _cursor = KeyRange.StartOf(query.Prefix, window.After);
+        if (!window.After.StartsWith(query.Prefix, StringComparison.Ordinal))
             return;
-        ReadOnlySpan<byte> group = window.GroupOf(KeySchema.Escape(query.After));
+        ReadOnlySpan<byte> group = window.GroupOf(KeySchema.Escape(window.After));
         if (!group.IsEmpty && window.Passed(group))
             Pass(KeySchema.Unescape(group));
         else if (query.AfterVersion.Length > 0)
-            _cursor = KeyRange.Before(query.After);
+            _cursor = KeyRange.Before(window.After);
     }
 
     /// <summary>What must be listed at the source before this key may be shown.</summary>

@@ -7,6 +7,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <summary>One page of the objects of a bucket at a point in time. It merges the version table and the history table.</summary>
 internal sealed class RewindListing : IDisposable
 {
+    private readonly MetadataReader _rows;
     private readonly BucketSnapshot _snapshot;
     private readonly ListingWindow _window;
     private readonly byte[] _liveRange, _pastRange;
@@ -14,6 +15,7 @@ internal sealed class RewindListing : IDisposable
 
     public RewindListing(IKvView view, BucketSnapshot snapshot, ListVersions query)
     {
+        _rows = new MetadataReader(view);
         (_snapshot, _window) = (snapshot, new ListingWindow(query.Prefix, query.Delimiter, query.After));
         (_live, _liveRange) = Open(KeySchema.VersionTable);
         (_past, _pastRange) = Open(KeySchema.PastTable);
@@ -21,7 +23,7 @@ internal sealed class RewindListing : IDisposable
         (IKvCursor, byte[]) Open(byte table)
         {
             byte[] range = KeySchema.KeysFrom(table, snapshot.Bucket.Id, _window.Prefix);
-            byte[] marker = KeySchema.After(KeySchema.Slots(table, snapshot.Bucket.Id, query.After));
+            byte[] marker = KeySchema.After(KeySchema.Slots(table, snapshot.Bucket.Id, _window.After));
             IKvCursor cursor = view.CursorBefore(KeySchema.After(range));
             cursor.Seek(marker.AsSpan().SequenceCompareTo(range) > 0 ? marker : range);
             return (cursor, range);
@@ -31,7 +33,7 @@ internal sealed class RewindListing : IDisposable
     public void Fill(QueryResult result, int limit, bool isBrief)
     {
         var page = new EntryPage(result, limit, isBrief);
-        for (int hidden = 0; NextKey() is { } escaped;)
+        while (NextKey() is { } escaped)
         {
             ReadOnlySpan<byte> group = _window.GroupOf(escaped);
             if (!group.IsEmpty && _window.Passed(group))
@@ -44,13 +46,8 @@ internal sealed class RewindListing : IDisposable
             VersionRow? row = BucketSnapshot.Higher(_snapshot.ReadLive(_live, key), _snapshot.ReadPast(_past, key))?.Version;
             if (row is not { DeleteMarker: false })
             {
-                // As in a live listing, a page cannot end inside a group.
-                if (++hidden >= MetadataQueries.ScanMax && group.IsEmpty)
-                {
-                    (result.Truncated, result.NextAfter) = (true, key);
+                if (_window.EndsAtHidden(key, !group.IsEmpty, _rows, result))
                     return;
-                }
-
                 SkipKey(escaped);
             }
             else if (page.IsFull)

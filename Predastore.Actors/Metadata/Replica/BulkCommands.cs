@@ -43,6 +43,7 @@ internal static class BulkCommands
     // Not ExpandGarbage: 64 workers propose it at once, mostly for a few rows, and clients would wait behind their commands.
     private static bool IsBulk(Command command) => command
         is { ChangeRewind: { HasAdvance: true } or { Restore: not null } or { Purge: not null } or { Expire: not null } }
-        or { ChangeLink: { ScanLimit: > 0 } or { Sweep: > 0 } } or { ChangeMove.Sweep: > 0 } or { ChangeSite.HasSweep: true }
+        or { ChangeLink: { ScanLimit: > 0 } or { Sweep: > 0 } } or { ChangeMove.Sweep: > 0 }
+        or { ChangeSite: { HasSweep: true } or { HasResume: true } }
         or { CountUsage: not null } or { CountShapes: not null } or { ChangeCompression.HasMarkKms: true };
 }

@@ -77,6 +77,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 98 inlet 8, key*, slot 12                         grave            -> log index of the sender 8
 /// 99 inlet 8, log index of the sender 8, key*, slot grave by index   -> the key of the grave
 /// 9A id of a link key, 00, at a target: origin 8    history token    -> HistoryRow
+/// 9B link 8                                         busy stream      -> empty (see ReplicationStreamRow.IsQuiet)
+/// 9C link 8, key*                                   watched key      -> WatchedKey
 /// 9F link 8, key*, slot 12                          degraded replica -> BacklogEntry with key and slot
 /// B0 bucket 8, key*, until 8, position 12           rewind history   -> PastRow
 /// B1 bucket 8, until 8, number 4                    history by index -> the key of the history row

@@ -1,5 +1,3 @@
-using Predastore.Shards.Disk;
-
 namespace Predastore.Actors.Metadata.Storage;
 
 /// <content>Remotes, migrations, and the version ids that other stores have issued.</content>
@@ -51,18 +49,5 @@ public partial class MetadataReader
 
     /// <summary>The first rows under a prefix, from a key on.</summary>
     internal List<(byte[] Key, byte[] Value)> Page(byte[] prefix, ReadOnlySpan<byte> from, int limit)
-    {
-        List<(byte[], byte[])> rows = [];
-        using IKvCursor cursor = View.CursorBefore(KeySchema.After(prefix));
-        cursor.Seek(from.SequenceCompareTo(prefix) > 0 ? from : prefix);
-        while (cursor.Valid && cursor.Key.StartsWith(prefix))
-        {
-            rows.Add((cursor.Key.ToArray(), cursor.Value.ToArray()));
-            if (rows.Count >= limit)
-                break;
-            cursor.Next();
-        }
-
-        return rows;
-    }
+        => [.. Walk(prefix, from.ToArray()).Take(Math.Max(limit, 1))];
 }

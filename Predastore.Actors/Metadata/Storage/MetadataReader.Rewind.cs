@@ -48,5 +48,6 @@ public partial class MetadataReader
         : null;
 
     /// <summary>The buckets whose stored name has a prefix, also hidden ones.</summary>
-    internal List<BucketRow> StoredBuckets(string prefix = "") => Rows(KeySchema.Bucket(prefix), BucketRow.Parser);
+    internal IEnumerable<BucketRow> StoredBuckets(string prefix = "")
+        => Walk(KeySchema.Bucket(prefix)).Select(row => BucketRow.Parser.ParseFrom(row.Value));
 }

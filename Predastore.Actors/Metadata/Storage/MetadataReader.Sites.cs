@@ -7,12 +7,10 @@ public partial class MetadataReader
     public SiteRow? Site() => Row(KeySchema.Site, SiteRow.Parser);
 
     /// <summary>All buckets that clients can name.</summary>
-    internal List<BucketRow> NamedBuckets() => StoredBuckets().FindAll(row => !row.Dropped);
+    internal IEnumerable<BucketRow> NamedBuckets() => StoredBuckets().Where(row => !row.Dropped);
 
-    internal List<IdentityRow> AllIdentities() => Rows([KeySchema.IdentityTable], IdentityRow.Parser);
-
-    internal List<ReplicationStreamRow> SiteStreams()
-        => Streams().FindAll(stream => stream is { Site: true, State: ReplicationStreamState.Active });
+    internal IEnumerable<IdentityRow> AllIdentities()
+        => Walk([KeySchema.IdentityTable]).Select(row => IdentityRow.Parser.ParseFrom(row.Value));
 
     /// <summary>The bucket with this name, if it is the same bucket as the other site's.</summary>
     internal BucketRow? BucketWithUid(string name, Position? uid)
@@ -54,8 +52,11 @@ public partial class MetadataReader
         {
             Moving = Migrations().Count(row => row.Move.Phase < MigrationPhase.Sweeping),
             Uploads = (long)Counters().OpenUploads,
+
+            // Some buckets may not have their streams yet.
+            Scanning = Site() is { Tasks.Count: > 0 } ? 1 : 0,
         };
-        foreach (ReplicationStreamRow stream in SiteStreams())
+        foreach (ReplicationStreamRow stream in BusyStreams().Where(stream => stream.IsOfSite))
         {
             if (stream.Backlog > 0 && stream.CompleteUntilMs(long.MaxValue) is { } oldest)
                 sum.OldestMs = sum.Backlog > 0 ? Math.Min(sum.OldestMs, oldest) : oldest;

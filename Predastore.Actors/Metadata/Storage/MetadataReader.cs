@@ -186,6 +186,15 @@ public partial class MetadataReader(IKvView view)
         return rows;
     }
 
+    /// <summary>The rows under a prefix, from a key on. Only one is in memory at a time, and the caller may write meanwhile.</summary>
+    internal IEnumerable<(byte[] Key, byte[] Value)> Walk(byte[] prefix, byte[]? from = null)
+    {
+        using IKvCursor cursor = View.CursorBefore(KeySchema.After(prefix));
+        cursor.Seek(from.AsSpan().SequenceCompareTo(prefix) > 0 ? from : prefix);
+        for (; cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+            yield return (cursor.Key.ToArray(), cursor.Value.ToArray());
+    }
+
     private T? Row<T>(ReadOnlySpan<byte> key, MessageParser<T> parser)
         where T : class, IMessage<T> => View.Get(key) is { } value ? parser.ParseFrom(value) : null;
 }

@@ -6,26 +6,22 @@ namespace Predastore.Actors.Metadata.Storage;
 internal sealed partial class MetadataWriter
 {
     /// <summary>The names of all settings, in the same order at every replica.</summary>
-    public List<Setting> SettingNames()
+    public List<Setting> SettingNames() =>
+    [
+        .. AllIdentities().Select(row => new Setting { Identity = row }.Name()),
+        .. NamedBuckets().Select(row => Setting.OfBucket(row.Name)),
+        .. QuotaNames(),
+    ];
+
+    /// <summary>Those of the quotas of accounts, which are few.</summary>
+    public List<Setting> QuotaNames()
     {
         // A cursor does not see the usage rows of this batch, and replicas cut their batches differently.
-        IEnumerable<string> accounts = Page([KeySchema.AccountUsageTable], [], int.MaxValue).Select(row => row.Key)
+        IEnumerable<string> accounts = Walk([KeySchema.AccountUsageTable]).Select(row => row.Key)
             .Concat(_usageChanged.Where(key => key[0] == KeySchema.AccountUsageTable))
             .Select(key => Encoding.UTF8.GetString(key.AsSpan(1)))
             .Distinct()
             .Order(StringComparer.Ordinal);
-        return
-        [
-            .. AllIdentities().Select(row => new Setting { Identity = row }.Name()),
-            .. NamedBuckets().Select(row => Setting.OfBucket(row.Name)),
-            .. accounts.Where(account => AccountUsage(account).Quota is not null).Select(Setting.OfQuota),
-        ];
-    }
-
-    /// <summary>Deletes all rows of a table from a key on.</summary>
-    public void Clear(byte table, ReadOnlySpan<byte> from = default)
-    {
-        foreach ((byte[] key, _) in Page([table], from, int.MaxValue))
-            Delete(key);
+        return [.. accounts.Where(account => AccountUsage(account).Quota is not null).Select(Setting.OfQuota)];
     }
 }

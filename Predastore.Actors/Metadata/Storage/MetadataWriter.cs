@@ -49,6 +49,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>Commands so far that count as <see cref="MetadataNews.Bookkeeping"/>.</summary>
     public ulong Bookkeeping { get; set; }
 
+    /// <summary>The size of the keys and values so far. Replicas cut their batches differently, so use only differences.</summary>
+    public long WrittenBytes { get; private set; }
+
     /// <summary>That of the cluster row, if these commands have written it.</summary>
     public ulong? RingEpoch { get; private set; }
 
@@ -93,11 +96,11 @@ internal sealed partial class MetadataWriter : MetadataReader
         return _overlay.Seal(index);
     }
 
-    public void Put(byte[] key, IMessage row) => _overlay.Set(key, row.ToByteArray());
+    public void Put(byte[] key, IMessage row) => Set(key, row.ToByteArray());
 
-    public void PutRaw(byte[] key, byte[] value) => _overlay.Set(key, value);
+    public void PutRaw(byte[] key, byte[] value) => Set(key, value);
 
-    public void Delete(byte[] key) => _overlay.Set(key, null);
+    public void Delete(byte[] key) => Set(key, null);
 
     public void PutSchemaVersion(uint version) => PutRaw(KeySchema.SchemaVersion, SchemaVersions.ToBytes(version));
 
@@ -161,6 +164,26 @@ internal sealed partial class MetadataWriter : MetadataReader
         Caches.Disks.Remove(row.Id);
     }
 
+    /// <summary>Stores a replication stream, and keeps the index of those that are not quiet.</summary>
+    public void PutStream(ReplicationStreamRow row)
+    {
+        Put(KeySchema.Stream(row.Id), row);
+        IndexStream(row.Id, !row.IsQuiet);
+    }
+
+    public void DeleteStream(ulong id)
+    {
+        Delete(KeySchema.Stream(id));
+        IndexStream(id, isBusy: false);
+    }
+
+    public void IndexStream(ulong id, bool isBusy)
+    {
+        byte[] key = KeySchema.OfStream(KeySchema.BusyStreamTable, id);
+        if (SharedCluster?.FeatureLevel >= Feature.BusyStreams && View.Get(key) is null == isBusy)
+            Set(key, isBusy ? [] : null);
+    }
+
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);
 
     public void PutOutbox(OutboxRow row)
@@ -217,5 +240,11 @@ internal sealed partial class MetadataWriter : MetadataReader
     {
         for (int shard = 0; shard < placement.Count; shard++)
             _placements.CountDisk(placement[shard], add);
+    }
+
+    private void Set(byte[] key, byte[]? value)
+    {
+        WrittenBytes += key.Length + (value?.Length ?? 0);
+        _overlay.Set(key, value);
     }
 }

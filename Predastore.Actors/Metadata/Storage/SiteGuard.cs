@@ -26,6 +26,8 @@ internal static class SiteGuard
     /// <summary>The same, for a caller who has the row of the other site.</summary>
     public static string WhyReadOnly(SiteRow site, RemoteRow? remote)
     {
+        if (site.Role is SiteRole.SiteNone or SiteRole.SitePrimary)
+            return "This site is preparing its buckets, and takes writes in a moment.";
         string other = remote?.Address ?? site.Remote;
         return site.Role is SiteRole.SiteDraining or SiteRole.SiteHandingOver
             ? $"This site is handing over to the site at {other}, which takes writes in a moment."

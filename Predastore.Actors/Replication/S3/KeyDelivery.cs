@@ -58,7 +58,10 @@ internal abstract class KeyDelivery(S3TargetKey key)
                 Fail(slot, refusal);
         }
 
-        return [.. Slots.Select(slot => slot.FlushResult(Context.View, key.Key)).OfType<AcknowledgedEntry>()];
+        List<AcknowledgedEntry> results =
+            [.. Slots.Select(slot => slot.FlushResult(Context.View, key.Key)).OfType<AcknowledgedEntry>()];
+        results.FirstOrDefault()?.Watch = Context.LateWrites.RowOf(key);
+        return results;
     }
 
     /// <summary>Makes the newest version current again, if a late request has landed on top of it.</summary>
@@ -68,17 +71,17 @@ internal abstract class KeyDelivery(S3TargetKey key)
         long startedAt = Context.Time.GetTimestamp();
         if (!await key.BacklogAsync().AnyAsync(Context.Cancel).ConfigureAwait(false))
         {
-            Slots.AddRange(watch.Tombstones.Select(entry => new VersionSlot(new BacklogVersion { Backlog = entry })));
+            Slots.AddRange(watch.Row.Tombstones.Select(entry => new VersionSlot(new BacklogVersion { Backlog = entry })));
             try
             {
                 await ReadCurrentAsync().ConfigureAwait(false);
-                await UndoLateWriteAsync(watch.MayDelete).ConfigureAwait(false);
+                await UndoLateWriteAsync(watch.Row.MayDelete).ConfigureAwait(false);
             }
             catch (S3TargetRefusalException refusal)
             {
                 // One key must not stop the stream. A comparison names it if it is wrong.
-                watch.IsOvertaken = refusal.IsStale || refusal.Error.Fault == ReplicationFaultKind.Unreachable;
-                if (!watch.IsOvertaken && Context.View.Stream is { Check: null, State: ReplicationStreamState.Active })
+                watch.Row.IsOvertaken = refusal.IsStale || refusal.Error.Fault == ReplicationFaultKind.Unreachable;
+                if (!watch.Row.IsOvertaken && Context.View.Stream is { Check: null, State: ReplicationStreamState.Active })
                     await Context.ChangeAsync(new ChangeLink { Check = new StreamComparison() }).ConfigureAwait(false);
             }
 

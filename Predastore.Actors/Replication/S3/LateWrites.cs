@@ -1,12 +1,14 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Replication.S3;
 
 /// <summary>
 /// The keys for which a request with an unknown outcome may still reach a third-party S3 target. It would land on top of what has
-/// been sent since, so such a key is checked again until the signature of that request has expired. Thread-safe.
+/// been sent since, so such a key is checked again until the signature of that request has expired. Invariant: a new leader
+/// finds each such key, either in the backlog, or in the row that was stored with its acknowledgement. Thread-safe.
 /// </summary>
-internal sealed class LateWrites(TimeProvider time)
+internal sealed class LateWrites(IObjectStore store, TimeProvider time)
 {
     private const int KeysMax = 100_000, StreamsMax = 100_000, InheritedMax = 1024, ChecksAtOnce = 64, TombstonesMax = 16;
 
@@ -18,20 +20,19 @@ internal sealed class LateWrites(TimeProvider time)
 
     /// <summary>Call it before anything is sent, and before the stream takes more changes.</summary>
     /// <exception cref="ReplicationException">No further key could be watched.</exception>
-    public void Open(ReplicationStreamRow stream)
+    public async Task OpenAsync(ReplicationStreamRow stream, CancellationToken cancel)
     {
+        StreamWatch watched;
         lock (_lock)
+            watched = WatchOf(stream);
+        if (!watched.IsLoaded)
+            await LoadAsync(stream, watched, cancel).ConfigureAwait(false);
+        await RemoveExpiredAsync(stream, watched, cancel).ConfigureAwait(false);
+        if (watched.Keys.Count >= KeysMax)
         {
-            StreamWatch watched = WatchOf(stream);
-            if (watched.Keys.Count < KeysMax)
-                return;
-            RemoveExpired(watched, one => true);
-            if (watched.Keys.Count >= KeysMax)
-            {
-                throw new ReplicationException(
-                    ReplicationFaultKind.Unreachable,
-                    $"The target has not confirmed writes of {KeysMax:N0} keys. Replication continues within 30 minutes.");
-            }
+            throw new ReplicationException(
+                ReplicationFaultKind.Unreachable,
+                $"The target has not confirmed writes of {KeysMax:N0} keys. Replication continues within 30 minutes.");
         }
     }
 
@@ -50,23 +51,24 @@ internal sealed class LateWrites(TimeProvider time)
             // A former leader may have been sending the oldest entries that it had taken.
             StreamWatch stream = StreamOf(key);
             List<VersionSlot> inherited = [.. slots.Where(slot => slot.Row.Backlog?.First <= stream.TakenBefore)];
-            if (inherited.Count > 0 && stream.Inherited < InheritedMax && !stream.Keys.ContainsKey(key.Key))
+            if (inherited.Count > 0 && stream.Inherited.Count < InheritedMax && stream.Inherited.Add(key.Key))
             {
-                stream.Inherited++;
-                Watch added = Add(key, inherited[0].Position, inherited.Exists(slot => slot.IsMarker));
+                WatchedKey added = Add(key, inherited[0].Position, inherited.Exists(slot => slot.IsMarker));
 
                 // The entry of a null version may have stood for an earlier one.
-                added.IsOvertaken = inherited.Exists(slot => slot.IsNullSlot && slot.Row.Backlog.First != slot.Row.Backlog.Last);
+                added.IsOvertaken |= inherited.Exists(slot => slot.IsNullSlot && slot.Row.Backlog.First != slot.Row.Backlog.Last);
             }
 
-            if (!stream.Keys.TryGetValue(key.Key, out Watch? watch))
+            if (stream.Keys.GetValueOrDefault(key.Key)?.Row is not { } row)
                 return;
-            watch.IsOvertaken |= slots.Any(slot => slot.Removed is not null || !slot.Position.Equals(watch.Version));
-            watch.Tombstones =
+            row.IsOvertaken |= slots.Any(slot => slot.Removed is not null || !slot.Position.Equals(row.Version));
+            BacklogEntry[] tombstones =
             [
-                .. watch.Tombstones.Concat(slots.Where(slot => slot.Removed is not null).Select(slot => slot.Row.Backlog))
+                .. row.Tombstones.Concat(slots.Where(slot => slot.Removed is not null).Select(slot => slot.Row.Backlog))
                     .Distinct().TakeLast(TombstonesMax),
             ];
+            row.Tombstones.Clear();
+            row.Tombstones.AddRange(tombstones);
         }
     }
 
@@ -74,21 +76,73 @@ internal sealed class LateWrites(TimeProvider time)
     public bool HasFailed(S3TargetKey key)
     {
         lock (_lock)
-            return StreamOf(key).Keys.GetValueOrDefault(key.Key)?.HasFailed == true;
+            return StreamOf(key).Keys.GetValueOrDefault(key.Key)?.Row.HasFailed == true;
+    }
+
+    /// <summary>What the first acknowledgement of a delivery must store; null for nothing.</summary>
+    public WatchedKey? RowOf(S3TargetKey key)
+    {
+        lock (_lock)
+            return store.FeatureLevel >= Feature.WatchedKeys ? StreamOf(key).Keys.GetValueOrDefault(key.Key)?.Row.Clone() : null;
     }
 
     /// <summary>The keys to check now, those that have waited longest first.</summary>
-    public List<(string Key, Watch Watch)> Due(ReplicationStreamRow stream)
+    public List<Watch> Due(ReplicationStreamRow stream)
     {
         lock (_lock)
         {
             StreamWatch watched = WatchOf(stream);
-            if (watched.CheckedAt is { } at && time.GetElapsedTime(at) < Interval)
+            if (!HasElapsed(watched.CheckedAt))
                 return [];
             watched.CheckedAt = time.GetTimestamp();
-            RemoveExpired(watched, one => !one.IsOvertaken || time.GetElapsedTime(one.At, one.CheckedAt) > Validity);
-            return [.. watched.Keys.Where(one => one.Value.IsOvertaken).OrderBy(one => one.Value.CheckedAt).Take(ChecksAtOnce)
-                .Select(one => (one.Key, one.Value))];
+            return [.. watched.Keys.Values.Where(one => one.Row.IsOvertaken).OrderBy(one => one.CheckedAt).Take(ChecksAtOnce)];
+        }
+    }
+
+    private bool HasElapsed(long? since) => since is not { } at || time.GetElapsedTime(at) >= Interval;
+
+    // The clock of the former leader may have been wrong, so each watch gets its whole time again.
+    private async Task LoadAsync(ReplicationStreamRow stream, StreamWatch watched, CancellationToken cancel)
+    {
+        List<WatchedKey> rows = [];
+        if (stream.Watched > 0)
+        {
+            var query = new Query { ListBacklog = new ListBacklog { Link = stream.Id, Watched = true } };
+            await foreach (QueryResult page in store.PagesAsync(query, cancel).ConfigureAwait(false))
+                rows.AddRange(page.Links?.Watched ?? []);
+        }
+
+        long now = time.GetTimestamp();
+        lock (_lock)
+        {
+            rows.ForEach(row => watched.Keys.TryAdd(row.Key, new Watch(row) { At = now, CheckedAt = now }));
+            watched.IsLoaded = true;
+        }
+    }
+
+    private async Task RemoveExpiredAsync(ReplicationStreamRow stream, StreamWatch watched, CancellationToken cancel)
+    {
+        List<WatchedKey> expired;
+        lock (_lock)
+        {
+            if (!HasElapsed(watched.ExpiredAt))
+                return;
+            watched.ExpiredAt = time.GetTimestamp();
+            bool isFull = watched.Keys.Count >= KeysMax;
+            expired = [.. watched.Keys.Values.Where(one => HasExpired(one) && (isFull || IsSettled(one)))
+                .Select(one => new WatchedKey { Key = one.Row.Key, SentMs = one.Row.SentMs })];
+        }
+
+        foreach (List<WatchedKey> chunk in CommandSize.Split(expired))
+        {
+            var unwatch = new Command { ChangeLink = new ChangeLink { Link = stream.Id, Unwatch = { chunk } } };
+            if (store.FeatureLevel >= Feature.WatchedKeys)
+                await store.ExecuteAsync(unwatch, cancel).ConfigureAwait(false);
+            lock (_lock)
+            {
+                foreach (WatchedKey row in chunk.Where(row => watched.Keys.GetValueOrDefault(row.Key)?.Row.SentMs == row.SentMs))
+                    watched.Keys.Remove(row.Key);
+            }
         }
     }
 
@@ -111,50 +165,38 @@ internal sealed class LateWrites(TimeProvider time)
 
     private bool HasExpired(Watch watch) => time.GetElapsedTime(watch.At) > Validity;
 
-    private Watch Add(S3TargetKey key, Position version, bool isDeletion)
+    private bool IsSettled(Watch watch) => !watch.Row.IsOvertaken || time.GetElapsedTime(watch.At, watch.CheckedAt) > Validity;
+
+    private WatchedKey Add(S3TargetKey key, Position version, bool isDeletion)
     {
         Dictionary<string, Watch> keys = StreamOf(key).Keys;
         if (!keys.TryGetValue(key.Key, out Watch? watch))
-            keys[key.Key] = watch = new Watch(version) { CheckedAt = time.GetTimestamp() };
-        watch.At = time.GetTimestamp();
-        watch.MayDelete |= isDeletion;
-        return watch;
+            keys[key.Key] = watch = new(new WatchedKey { Key = key.Key, Version = version }) { CheckedAt = time.GetTimestamp() };
+        (watch.At, watch.Row.SentMs) = (time.GetTimestamp(), Math.Max(watch.Row.SentMs + 1, key.Context.NowMs));
+        watch.Row.MayDelete |= isDeletion;
+        return watch.Row;
     }
 
-    private void RemoveExpired(StreamWatch stream, Func<Watch, bool> isSettled)
-    {
-        foreach ((string key, _) in stream.Keys.Where(one => HasExpired(one.Value) && isSettled(one.Value)))
-            stream.Keys.Remove(key);
-    }
-
-    /// <param name="Version">The first version that may arrive late.</param>
-    internal sealed record Watch(Position Version)
+    /// <summary>One watched key. Only the one delivery of that key may change it without the lock.</summary>
+    internal sealed record Watch(WatchedKey Row)
     {
         /// <summary>The timestamp of the last request that may arrive late.</summary>
         public long At { get; set; }
 
         /// <summary>The timestamp at which the last complete check began.</summary>
         public long CheckedAt { get; set; }
-
-        /// <summary>False if only a former leader may have such a request under way.</summary>
-        public bool HasFailed { get; set; }
-
-        /// <summary>True if one of these requests deletes the current object.</summary>
-        public bool MayDelete { get; set; }
-
-        /// <summary>True once another state of the key has been sent. Until then a late request is a mere duplicate.</summary>
-        public bool IsOvertaken { get; set; }
-
-        /// <summary>The entries of the permanent deletions that have been sent since.</summary>
-        public IReadOnlyList<BacklogEntry> Tombstones { get; set; } = [];
     }
 
     private sealed record StreamWatch(ulong TakenBefore)
     {
         public Dictionary<string, Watch> Keys { get; } = new(StringComparer.Ordinal);
 
-        public int Inherited { get; set; }
+        public HashSet<string> Inherited { get; } = new(StringComparer.Ordinal);
+
+        public bool IsLoaded { get; set; }
 
         public long? CheckedAt { get; set; }
+
+        public long? ExpiredAt { get; set; }
     }
 }

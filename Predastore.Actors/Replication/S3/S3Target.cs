@@ -20,7 +20,7 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
 
     private readonly S3TargetChecks _checks = new(client, time);
     private readonly TargetProbe _probe = new(time);
-    private readonly LateWrites _lateWrites = new(time);
+    private readonly LateWrites _lateWrites = new(store, time);
     private readonly ConcurrentDictionary<(string Bucket, string FoldedKey), bool> _inFlight = [];
 
     /// <summary>Tells whether a source bucket has default encryption. Only the S3 gateway parses that setting.</summary>
@@ -34,10 +34,10 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
     {
         S3TargetContext context = await OpenAsync(view, cancel).ConfigureAwait(false);
         await _probe.RunAsync(context).ConfigureAwait(false);
-        foreach ((string Key, LateWrites.Watch Watch)[] some in _lateWrites.Due(view.Stream).Chunk(ConcurrentKeys))
+        foreach (LateWrites.Watch[] some in _lateWrites.Due(view.Stream).Chunk(ConcurrentKeys))
         {
             await Task.WhenAll(some.Select(one
-                => WithKeyAsync(new(context, one.Key), delivery => delivery.RecheckAsync(one.Watch)))).ConfigureAwait(false);
+                => WithKeyAsync(new(context, one.Row.Key), delivery => delivery.RecheckAsync(one)))).ConfigureAwait(false);
         }
 
         return null;
@@ -113,7 +113,7 @@ public sealed class S3Target(IReplicationStore store, IS3TargetStore client, IRe
 
     private async Task<S3TargetContext> OpenAsync(ReplicationView view, CancellationToken cancel)
     {
-        _lateWrites.Open(view.Stream);
+        await _lateWrites.OpenAsync(view.Stream, cancel).ConfigureAwait(false);
         S3TargetBucket target = await _checks.RequireAsync(view, cancel).ConfigureAwait(false);
         return new(store, client, keys, time, _checks, view, target, cancel)
         {

@@ -167,5 +167,5 @@ public sealed class ScenarioSpecs
     }
 
     private static bool Has(SimCluster cluster, VersionRow row)
-        => cluster.Rows.NamedBuckets().Exists(bucket => cluster.Rows.Version(bucket.Id, Key, row.Position) is not null);
+        => cluster.Rows.NamedBuckets().Any(bucket => cluster.Rows.Version(bucket.Id, Key, row.Position) is not null);
 }

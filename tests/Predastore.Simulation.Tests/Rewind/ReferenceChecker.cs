@@ -19,8 +19,8 @@ internal sealed class ReferenceChecker(MetadataReader rows)
         HashSet<PastRow> carriers = Carriers(live, history);
         Counters counters = rows.Counters();
         Check(
-            ((int)counters.Versions, (int)counters.Buckets) == (live.Count, rows.NamedBuckets().Count),
-            $"There are {live.Count} versions and {rows.NamedBuckets().Count} buckets, but the counters are {counters}");
+            ((int)counters.Versions, (int)counters.Buckets) == (live.Count, rows.NamedBuckets().Count()),
+            $"There are {live.Count} versions and {rows.NamedBuckets().Count()} buckets, but the counters are {counters}");
         RewindCounters total = counters.Rewind ?? new();
         int running = rows.Restores().Count(job => job.State == RestoreState.Running);
         Check(

@@ -38,10 +38,10 @@ internal sealed class RewindSimulation
     }
 
     /// <summary>Also a deleted one.</summary>
-    private BucketRow AnyBucket => _world.Rows.StoredBuckets() is { Count: > 0 } all ? _random.Pick(all) : LiveBucket;
+    private BucketRow AnyBucket => _world.Rows.StoredBuckets().ToList() is { Count: > 0 } all ? _random.Pick(all) : LiveBucket;
 
     private BucketRow LiveBucket
-        => _random.Chance(300) && _world.Rows.NamedBuckets() is { Count: > 0 } all
+        => _random.Chance(300) && _world.Rows.NamedBuckets().ToList() is { Count: > 0 } all
             ? _random.Pick(all)
             : Open($"bucket{_random.Next(2)}");
 
@@ -229,7 +229,7 @@ internal sealed class RewindSimulation
         Kill();
         PassWindow();
         Check(_world.Rows.Counters().Rewind.Rows == 0, "History is left after the window");
-        Check(!_world.Rows.StoredBuckets().Exists(bucket => bucket.Dropped), "A deleted bucket is left after the window");
+        Check(!_world.Rows.StoredBuckets().Any(bucket => bucket.Dropped), "A deleted bucket is left after the window");
 
         // A pending setting that has turned rewind off has made one more mark.
         PassWindow();

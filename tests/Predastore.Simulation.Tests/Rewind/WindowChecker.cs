@@ -35,7 +35,7 @@ internal sealed class WindowChecker(RewindWorld world)
         else if (change?.Set is { } set)
             _ownSettings[set.BucketId] = set.Setting;
         if (change is { Tick: null, Mark: false } || entry.Result is { Bucket: not null } or { Cluster: not null })
-            world.Rows.StoredBuckets().ForEach(bucket => CheckSetting(entry, bucket.Id));
+            world.Rows.StoredBuckets().ToList().ForEach(bucket => CheckSetting(entry, bucket.Id));
 
         foreach ((byte[] key, byte[]? value) in entry.Batch.Operations)
         {

@@ -178,7 +178,7 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
             if (stream.State != ReplicationStreamState.Active || !UsesKey(stream.Remote))
                 continue;
             stream.RestartScan();
-            rows.Put(KeySchema.Stream(stream.Id), stream);
+            rows.PutStream(stream);
         }
 
         // From now on the other site counts as restored, which rules out a switchover.

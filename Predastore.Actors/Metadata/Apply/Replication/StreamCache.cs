@@ -23,13 +23,13 @@ internal sealed class StreamCache(MetadataWriter rows)
     public void Delete(ReplicationStreamRow stream)
     {
         _streams.Remove(stream.Id);
-        rows.Delete(KeySchema.Stream(stream.Id));
+        rows.DeleteStream(stream.Id);
     }
 
     // The order of the dictionary does not matter, because the overlay sorts.
     public void Flush()
     {
         foreach (ReplicationStreamRow stream in _streams.Values)
-            rows.Put(KeySchema.Stream(stream.Id), stream);
+            rows.PutStream(stream);
     }
 }

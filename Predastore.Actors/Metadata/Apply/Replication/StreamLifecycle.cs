@@ -90,6 +90,10 @@ internal sealed class StreamLifecycle(ApplyContext context, StreamCache streams)
         return stream;
     }
 
+    /// <summary>Creates the stream of a bucket to the other site.</summary>
+    public ReplicationStreamRow AddOfSite(SiteRow site, BucketRow bucket)
+        => Add(bucket, new BucketLink { Remote = site.Remote, Target = bucket.Name, Site = true }, scans: false);
+
     /// <summary>A migration begins in an empty bucket. Its rules are to cover all that the migration imports.</summary>
     public void PrepareForMigration(BucketRow bucket, string remote)
     {
@@ -138,7 +142,7 @@ internal sealed class StreamLifecycle(ApplyContext context, StreamCache streams)
         ReadOnlySpan<byte> tables =
         [
             KeySchema.BacklogTable, KeySchema.WaitingTable, KeySchema.FailingTable, KeySchema.S3ReplicaTable,
-            KeySchema.FindingTable, KeySchema.HeldChangeTable, KeySchema.DegradedTable,
+            KeySchema.FindingTable, KeySchema.WatchedKeyTable, KeySchema.HeldChangeTable, KeySchema.DegradedTable,
         ];
         foreach (byte table in tables)
         {

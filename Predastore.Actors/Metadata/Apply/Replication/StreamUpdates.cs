@@ -43,6 +43,8 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
         UpdateStatus(stream, change);
         foreach (AcknowledgedEntry report in change.Acknowledged)
             RecordAttempt(stream, bucket, report);
+        foreach (WatchedKey expired in change.Unwatch)
+            StoreWatch(stream, expired, removes: true);
         if (bucket?.LinkOf(stream) is { } link)
         {
             if (change.ScanLimit > 0 && stream.Scanning && bucket.Move is null)
@@ -84,6 +86,8 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
 
     private void RecordAttempt(ReplicationStreamRow stream, BucketRow? bucket, AcknowledgedEntry report)
     {
+        if (report.Watch is not null)
+            StoreWatch(stream, report.Watch, removes: false);
         BacklogEntry? entry = _rows.Backlog(stream.Id, report.Key, report.Slot);
         if (report.Copy is not null && (entry is not null || _rows.InSlot(stream.BucketId, report.Key, report.Slot) is not null))
             S3ReplicaRecords.Put(_rows, stream, report.Key, report.Slot, report.Copy);
@@ -99,6 +103,20 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
             Acknowledge(stream, entry, report, hasChangedSinceRead);
         else if (!hasChangedSinceRead)
             ScheduleRetry(stream, bucket, entry, report.Error);
+    }
+
+    // A delayed command must not end or weaken the watch for a later request.
+    private void StoreWatch(ReplicationStreamRow stream, WatchedKey watch, bool removes)
+    {
+        byte[] key = KeySchema.Slots(KeySchema.WatchedKeyTable, stream.Id, watch.Key);
+        WatchedKey? before = _rows.View.Get(key) is { } stored ? WatchedKey.Parser.ParseFrom(stored) : null;
+        if (before?.SentMs > watch.SentMs || (removes && before is null))
+            return;
+        stream.Watched += removes ? -1 : before is null ? 1 : 0;
+        if (removes)
+            _rows.Delete(key);
+        else
+            _rows.Put(key, new WatchedKey(watch) { IsOvertaken = watch.IsOvertaken || before?.IsOvertaken == true });
     }
 
     private void Acknowledge(ReplicationStreamRow stream, BacklogEntry entry, AcknowledgedEntry report, bool hasChangedSinceRead)

@@ -11,8 +11,6 @@ internal sealed class TargetSources(MetadataWriter rows)
 {
     private const int ClaimsMax = 256;
 
-    private List<BucketRow>? _buckets;
-
     /// <summary>Why a bucket may not replicate to a destination; null if it may.</summary>
     public string? Refusal(BucketRow bucket, BucketLink wanted)
     {
@@ -35,7 +33,7 @@ internal sealed class TargetSources(MetadataWriter rows)
 
         // A standby gets the buckets of its primary, but not the claims. A deleted bucket has only a claim or a draining stream.
         bool isTaken = claims.Count > 0
-            || (_buckets ??= rows.NamedBuckets()).Exists(other => other.Id != bucket.Id
+            || rows.NamedBuckets().Any(other => other.Id != bucket.Id
                 && other.Links.Concat(other.FormerLinks).Any(link => !link.Site && IsRival(link.Remote, link.Target)))
             || draining.Count > 0;
         if (!isTaken)

@@ -30,7 +30,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
             return hasReport ? null : InvalidState("The other site is the standby already, so it has nothing to bring.");
         if (!hasReport)
         {
-            _rows.Clear(KeySchema.SiteNoteTable);
+            effects.Tasks.Add(SiteTaskKind.SiteTaskClearNotes);
             site.Noted.AddRange(new long[NoteKinds]);
         }
 
@@ -70,7 +70,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
         // A delayed command must not remove entries that were requeued because the primary has lost them since.
         if (verdicts.HasChanges && (stored.Scanning || stored.Changes != verdicts.Changes))
             return InvalidState("The backlog has changed since the primary judged it.");
-        var writes = new RejoinedWrites(context, replication, effects, site, _rows.Bucket(stored.BucketId)!);
+        var writes = new RejoinedWrites(context, replication, site, _rows.Bucket(stored.BucketId)!);
         if (writes.Check([.. verdicts.Kept.Select(kept => kept.LostAndFound).OfType<BucketRow>()]) is { } refusal)
             return refusal;
         ReplicationStreamRow stream = replication.Streams.Get(verdicts.Link);
@@ -115,13 +115,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
         site.Settings ??= new SettingsMark { Series = context.NextStamp() };
         (site.Confirmed, site.Origin, site.PeerEra) = (site.Settings.Number, 0, site.Era);
         site.SetRole(SiteRole.SiteFormer, site.Era - 1, context.TimeMs);
-        foreach (BucketRow bucket in _rows.NamedBuckets())
-        {
-            ReplicationStreamRow stream = effects.AddSiteStream(site, bucket);
-            (stream.Paused, stream.Scanning) = (true, true);
-            context.Core.StoreBucket(bucket);
-        }
-
+        effects.Tasks.Add(SiteTaskKind.SiteTaskResign);
         return null;
     }
 

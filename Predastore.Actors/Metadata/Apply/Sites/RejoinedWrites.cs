@@ -10,7 +10,7 @@ namespace Predastore.Actors.Metadata.Apply.Sites;
 /// last copy. So it gives its own copy the same form, and creates the lost-and-found bucket itself. No data is copied.
 /// </summary>
 internal sealed class RejoinedWrites(
-    ApplyContext context, ReplicationApplier replication, RoleEffects effects, SiteRow site, BucketRow source)
+    ApplyContext context, ReplicationApplier replication, SiteRow site, BucketRow source)
 {
     private readonly MetadataWriter _rows = context.Rows;
 
@@ -81,7 +81,7 @@ internal sealed class RejoinedWrites(
         if (present is null)
         {
             // If the primary is restored during the rejoin, this stream offers the versions again.
-            effects.AddSiteStream(site, bucket).Paused = true;
+            replication.StreamLifecycle.AddOfSite(site, bucket).Paused = true;
             _rows.Counters().Buckets++;
             context.Rewind.OnBucketCreated(bucket);
         }

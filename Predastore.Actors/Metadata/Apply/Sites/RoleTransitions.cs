@@ -1,4 +1,3 @@
-using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
@@ -15,7 +14,7 @@ namespace Predastore.Actors.Metadata.Apply.Sites;
 /// </code>
 /// Each step returns null, or its refusal with nothing written.
 /// </summary>
-internal sealed class RoleTransitions(ApplyContext context, ReplicationApplier replication, RoleEffects effects, SiteRow site)
+internal sealed class RoleTransitions(ApplyContext context, RoleEffects effects, SiteRow site)
 {
     private const uint DrainSecondsMax = 3600;
 
@@ -141,9 +140,6 @@ internal sealed class RoleTransitions(ApplyContext context, ReplicationApplier r
     {
         site.SetRole(SiteRole.SiteFormer, site.Era, context.TimeMs);
         site.PeerEra = peerEpoch;
-
-        // A rejoin may send the whole backlog. If this site is then promoted again, deletions of those versions must follow.
-        foreach (ReplicationStreamRow stream in _rows.SiteStreams().Select(stored => replication.Streams.Get(stored.Id)))
-            (stream.Paused, stream.Taken) = (true, stream.Changes);
+        effects.Tasks.Add(SiteTaskKind.SiteTaskPauseStreams);
     }
 }

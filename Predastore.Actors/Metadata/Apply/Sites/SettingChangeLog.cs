@@ -67,39 +67,28 @@ internal sealed class SettingChangeLog(ApplyContext context)
     }
 
     /// <summary>Begins a new series that names all settings, for a standby whose state is not known.</summary>
-    public void BeginSeries(SiteRow site)
+    public void BeginSeries(SiteRow site, SiteTasks tasks)
     {
-        Append(site, _rows.SettingNames());
+        Append(site, []);
+        tasks.Add(SiteTaskKind.SiteTaskNameIdentities, SiteTaskKind.SiteTaskNameBuckets, SiteTaskKind.SiteTaskNameQuotas);
         StampClock.Meet(_rows.Counters(), site.Settings.Series);
         (site.Settings.Series, site.Whole) = (context.NextStamp(), true);
     }
 
     /// <summary>The standby has applied the changes up to a mark. A mark of another series is ignored.</summary>
-    public void Confirm(SiteRow site, ConfirmSettings confirm)
+    public void Confirm(SiteRow site, ConfirmSettings confirm, SiteTasks tasks)
     {
         if (site.Follows || !site.Holds(confirm.Mark))
             return;
-        Truncate(site, confirm.Mark.Number);
+        tasks.TruncateChanges(confirm.Mark.Number);
         (site.Confirmed, site.Whole) = (confirm.Mark.Number, false);
         site.ChangedSinceMs = Math.Max(site.ChangedSinceMs, confirm.ReadMs);
         if (site.Confirmed >= site.DroppedNumber)
             (site.DroppedSinceMs, site.DroppedNumber) = (0, 0);
     }
 
-    /// <summary>Deletes the entries up to and including a number.</summary>
-    public void Truncate(SiteRow site, ulong until)
-    {
-        byte[] from = KeySchema.SettingChange(site.Confirmed + 1);
-        foreach ((byte[] key, byte[] name) in _rows.Page([KeySchema.SettingChangeTable], from, int.MaxValue))
-        {
-            if (BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)) > until)
-                return;
-            _rows.Delete(key);
-            _rows.Delete(KeySchema.SettingNumber(Setting.Parser.ParseFrom(name)));
-        }
-    }
-
-    private void Append(SiteRow site, List<Setting> names)
+    /// <summary>Gives each of these settings the next number.</summary>
+    public void Append(SiteRow site, List<Setting> names)
     {
         if (!site.HasUnconfirmed)
             (site.DroppedSinceMs, site.DroppedNumber) = (0, 0);

@@ -7,7 +7,7 @@ namespace Predastore.Actors.Metadata.Apply.Sites;
 /// <summary>
 /// Receives settings at a standby. They do not fit into one log entry, but applying a part of them could grant access: a new
 /// Allow without the Deny that came before it. So pages are staged piece by piece, and the last piece applies all of them.
-/// Invariant: the settings in force are those that the primary had at one moment.
+/// Invariant: the settings in force are those that the primary had at one moment, except for new, empty buckets.
 /// </summary>
 internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
 {
@@ -28,6 +28,8 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
         if (!piece.Part.IsEmpty)
             _rows.PutRaw(KeySchema.Staged(inbox.Pieces + inbox.OpenPieces++), piece.Part.ToByteArray());
         site.HeardMs = context.TimeMs;
+        if (piece.Ends && !page.Last && context.HasFeature(Feature.SiteTasks))
+            Condense(inbox);
         if (piece.Ends)
             (inbox.Pieces, inbox.OpenPieces, inbox.Staged.Number) = (inbox.Pieces + inbox.OpenPieces, 0, page.Until);
         if (piece.Ends && page.Last)
@@ -56,6 +58,35 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
         (inbox.Pieces, inbox.OpenPieces) = (from, 0);
     }
 
+    // The last piece must not have to write every bucket of a large store. So a page keeps only those that change.
+    private void Condense(SiteInbox inbox)
+    {
+        if (Parse(inbox.Pieces, inbox.OpenPieces) is not { } page
+            || context.MasterKeys.AdmitSecrets(page.Select(SecretOf)) is not null)
+            return;
+        var left = new SettingList();
+        foreach (Setting setting in page)
+            left.Items.Add(TryPutInForce(setting) ? new Setting(setting.Name()) { InForce = true } : setting);
+        DiscardPieces(inbox, from: inbox.Pieces);
+        _rows.Put(KeySchema.Staged(inbox.Pieces + inbox.OpenPieces++), left);
+    }
+
+    private bool TryPutInForce(Setting setting)
+    {
+        if (setting is not { Bucket: not null, Gone: false })
+            return false;
+        Setting current = _rows.Current(setting);
+        if (current.Gone)
+        {
+            writer.Write([setting]);
+            return true;
+        }
+
+        // The primary sends no keys. The receiver has added one, for a bucket that is new.
+        current.Bucket.Keys.AddRange(setting.Bucket.Keys);
+        return current.Equals(setting);
+    }
+
     private void ApplyStaged(SiteRow site, SettingsPage lastPage)
     {
         List<Setting>? settings = ReadStaged(site.Inbox);
@@ -79,27 +110,34 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
     private static ByteString? SecretOf(Setting setting)
         => setting.Identity?.Secret ?? setting.Bucket?.Keys.FirstOrDefault()?.Blob;
 
-    // The last state of each setting; null if the pieces are malformed.
+    // The last state of each setting that has to be written; null if the pieces are malformed.
     private List<Setting>? ReadStaged(SiteInbox inbox)
     {
+        if (Parse(first: 0, inbox.Pieces) is not { } staged)
+            return null;
+
+        // A bare name means "deleted". So a whole series deletes every setting that it does not mention.
+        var latest = new SortedDictionary<byte[], Setting>(ByteOrder.Instance);
+        foreach (Setting setting in (inbox.Whole ? _rows.SettingNames() : []).Concat(staged))
+            latest[KeySchema.Of(setting)] = setting;
+        return [.. latest.Values.Where(setting => !setting.InForce)];
+    }
+
+    // Null if the pieces are malformed.
+    private IList<Setting>? Parse(uint first, uint count)
+    {
         using var bytes = new MemoryStream();
-        for (uint piece = 0; piece < inbox.Pieces; piece++)
+        for (uint piece = first; piece < first + count; piece++)
             bytes.Write(_rows.View.Get(KeySchema.Staged(piece)));
 
-        SettingList staged;
         try
         {
-            staged = SettingList.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length);
+            IList<Setting> settings = SettingList.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length).Items;
+            return settings.All(setting => setting.IsWellFormed) ? settings : null;
         }
         catch (InvalidProtocolBufferException)
         {
             return null;
         }
-
-        // A bare name means "deleted". So a whole series deletes every setting that it does not mention.
-        var latest = new SortedDictionary<byte[], Setting>(ByteOrder.Instance);
-        foreach (Setting setting in (inbox.Whole ? _rows.SettingNames() : []).Concat(staged.Items))
-            latest[KeySchema.Of(setting)] = setting;
-        return staged.Items.All(setting => setting.IsWellFormed) ? [.. latest.Values] : null;
     }
 }

@@ -22,14 +22,17 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
 
     private SuspendedRules SuspendedRules => field ??= new SuspendedRules(context, replication);
 
-    private RoleEffects Effects => field ??= new RoleEffects(context, replication, SuspendedRules);
-
     public CommandResult Apply(ChangeSite change)
     {
         SiteRow site = Rows.Site() ?? new SiteRow();
         if (!context.HasStamps)
             return NoStamps();
-        if (change.StepCase is not (Step.Lead or Step.Follow or Step.Sweep))
+        var page = new SitePage { Row = site };
+        if (change.StepCase == Step.Resume && site.Tasks.Count == 0)
+            return new CommandResult { Site = page };
+        if (site.Tasks.Count > 0 && change.StepCase is not (Step.Resume or Step.Problem or Step.Sweep))
+            return new CommandResult { Code = ResultCode.ResultConflict, Message = "The site is busy. Try again.", Site = page };
+        if (change.StepCase is not (Step.Lead or Step.Follow or Step.Sweep or Step.Resume))
         {
             if (site.Role == SiteRole.SiteNone && change.StepCase != Step.Leave)
             {
@@ -41,12 +44,15 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
                 return Refuse(ResultCode.ResultConflict, "The era has changed meanwhile. Look at 's3d admin site status'.");
         }
 
+        // Without a scan, a write to a bucket that has no stream yet would never be replicated.
+        bool tookWrites = site.TakesWrites;
         if (ApplyStep(site, change) is { } refusal)
             return refusal;
+        site.AwaitsTasks = site.Tasks.Count > 0 && !tookWrites;
         if (change.HasPeerLevel)
             site.PeerLevel = change.PeerLevel;
         Rows.Put(KeySchema.Site, site);
-        return new CommandResult { Site = new SitePage { Row = site } };
+        return new CommandResult { Site = page };
     }
 
     /// <summary>Null if the role of this site allows the command. Call it before each command.</summary>
@@ -56,7 +62,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         bool isClientWrite = IsClientWrite(command);
         if (!isClientWrite && command.OpCase is not (Op.RemoveRemote or Op.MergeOffer))
             return null;
-        if (Rows.Site() is not { Role: not SiteRole.SiteNone } site)
+        if (Rows.Site() is not { } site || site is { Role: SiteRole.SiteNone, AwaitsTasks: false })
             return null;
         if (command.RemoveRemote?.Name == site.Remote)
             return InvalidState($"The remote {site.Remote} is the other site. Run 's3d admin site leave' first.");
@@ -85,7 +91,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
     public void OnBucketCreated(BucketRow bucket)
     {
         if (Rows.Site() is { Role: SiteRole.SitePrimary } site)
-            Effects.AddSiteStream(site, bucket);
+            replication.StreamLifecycle.AddOfSite(site, bucket);
     }
 
     /// <summary>Call it while the bucket still has its streams.</summary>
@@ -116,7 +122,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
             case Op.SetAccountQuota:
                 ChangeLog.Add(Setting.OfQuota(command.SetAccountQuota.Account));
                 break;
-            case Op.PutRemote when Rows.Site() is { TakesWrites: true }:
+            case Op.PutRemote when Rows.Site() is { Role: SiteRole.SiteNone or SiteRole.SitePrimary }:
                 SuspendedRules.ResumeAll();
                 break;
         }
@@ -143,16 +149,19 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
     {
         var dropped = new DroppedBuckets(context, replication, SuspendedRules);
         var settings = new SettingsWriter(context, dropped, SuspendedRules);
-        var roles = new RoleTransitions(context, replication, Effects, site);
-        var pairing = new SitePairing(context, replication, Effects, ChangeLog, site);
-        var rejoin = new RejoinSteps(context, replication, Effects, site);
+        var tasks = new SiteTasks(context, replication, SuspendedRules, site);
+        var effects = new RoleEffects(context, tasks);
+        var roles = new RoleTransitions(context, effects, site);
+        var pairing = new SitePairing(context, effects, ChangeLog, site);
+        var rejoin = new RejoinSteps(context, replication, effects, site);
         return change.StepCase switch
         {
             Step.Lead => pairing.JoinAsPrimary(change.Lead, settings),
             Step.Follow => pairing.JoinAsStandby(change.Follow),
             Step.Resend => pairing.Resynchronize(change.Resend.Peer),
-            Step.Leave => pairing.Leave(SuspendedRules, settings),
-            Step.Confirm => Always(() => ChangeLog.Confirm(site, change.Confirm)),
+            Step.Leave => pairing.Leave(settings),
+            Step.Resume => Always(tasks.Resume),
+            Step.Confirm => Always(() => ChangeLog.Confirm(site, change.Confirm, tasks)),
             Step.Piece => new SettingsInbox(context, settings).Stage(site, change.Piece),
             Step.Sweep => dropped.Sweep(change.Sweep),
             Step.Meet => Always(() => roles.ObservePeer(change.Meet)),

@@ -1,7 +1,7 @@
 using Google.Protobuf;
-using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
+using static Predastore.Actors.Metadata.SiteTaskKind;
 
 namespace Predastore.Actors.Metadata.Apply.Sites;
 
@@ -9,8 +9,7 @@ namespace Predastore.Actors.Metadata.Apply.Sites;
 /// Pairs two clusters, resynchronizes them, and separates them. The standby joins first, and must be empty, because the primary's
 /// settings replace all of its own. Each step returns null, or its refusal with nothing written.
 /// </summary>
-internal sealed class SitePairing(
-    ApplyContext context, ReplicationApplier replication, RoleEffects effects, SettingChangeLog changeLog, SiteRow site)
+internal sealed class SitePairing(ApplyContext context, RoleEffects effects, SettingChangeLog changeLog, SiteRow site)
 {
     private readonly MetadataWriter _rows = context.Rows;
 
@@ -37,7 +36,7 @@ internal sealed class SitePairing(
 
         SetPeer(join, ownsOddEpochs: true);
         effects.BecomePrimary(site, epoch: 1, scans: true);
-        changeLog.BeginSeries(site);
+        changeLog.BeginSeries(site, effects.Tasks);
         return null;
     }
 
@@ -60,7 +59,7 @@ internal sealed class SitePairing(
 
         // A standby that was restored may lack versions that it has acknowledged.
         if (standby.Origin != site.PeerOrigin || site.ScansAfterRejoin)
-            _rows.SiteStreams().ForEach(stream => replication.Streams.Get(stream.Id).RestartScan());
+            effects.Tasks.Add(SiteTaskScanStreams);
 
         // The standby accepts only a series above its own.
         if (standby.Staged?.Series is { } series)
@@ -71,29 +70,25 @@ internal sealed class SitePairing(
         }
 
         (site.PeerOrigin, site.Rejoin, site.ScansAfterRejoin) = (standby.Origin, RejoinPhase.RejoinNone, false);
-        _rows.Clear(KeySchema.SettingBaseTable);
-        effects.RemoveInboundSiteStreams();
-        changeLog.BeginSeries(site);
+        effects.Tasks.Add(SiteTaskClearBases, SiteTaskRemoveInbound);
+        changeLog.BeginSeries(site, effects.Tasks);
         site.SetProblem("", context.TimeMs);
         return null;
     }
 
     /// <summary>Makes this site a cluster on its own, which takes writes.</summary>
-    public CommandResult? Leave(SuspendedRules suspendedRules, SettingsWriter settings)
+    public CommandResult? Leave(SettingsWriter settings)
     {
         if (site.Role == SiteRole.SiteNone)
             return _rows.Site() is null ? InvalidState("This cluster has no second site.") : null;
-        _rows.SiteStreams().ForEach(stream => replication.StreamLifecycle.Remove(replication.Streams.Get(stream.Id)));
-        changeLog.Truncate(site, ulong.MaxValue);
-        effects.RemoveInboundSiteStreams();
-        _rows.Clear(KeySchema.StagedTable);
+        effects.Tasks.Add(SiteTaskRemoveStreams);
+        effects.Tasks.TruncateChanges(ulong.MaxValue);
+        effects.Tasks.Add(SiteTaskRemoveInbound, SiteTaskClearStaged);
         site.SetRole(SiteRole.SiteNone, epoch: 0, context.TimeMs);
         (site.Remote, site.PeerCluster, site.PeerEra, site.PeerLevel) = ("", ByteString.Empty, 0, 0);
         (site.Settings, site.Confirmed, site.Whole, site.Inbox, site.UntilMs) = (null, 0, false, null, 0);
         site.Noted.Clear();
-        _rows.Clear(KeySchema.SiteNoteTable);
-        _rows.Clear(KeySchema.SettingBaseTable);
-        suspendedRules.ResumeAll();
+        effects.Tasks.Add(SiteTaskClearNotes, SiteTaskClearBases, SiteTaskResumeRules);
         if (context.HasFeature(Feature.PairSessionsEnd))
             settings.RemoveSessionKey();
         return null;

@@ -25,20 +25,24 @@ internal sealed class SuspendedRules(ApplyContext context, ReplicationApplier re
     /// <summary>Starts a stream for each suspended rule whose remote this site permits.</summary>
     public void ResumeAll()
     {
-        foreach ((byte[] key, byte[] value) in _rows.Page([KeySchema.SuspendedRulesTable], [], int.MaxValue))
-        {
-            BucketRow bucket = _rows.Bucket(BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)))!;
-            List<BucketLink> stillSuspended = [];
-            foreach (BucketLink link in BucketLinks.Parser.ParseFrom(value).Items)
-            {
-                if (_rows.MayReplicate(bucket, link))
-                    Resume(bucket, link);
-                else
-                    stillSuspended.Add(link);
-            }
+        foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable]))
+            Resume(key, value);
+    }
 
-            Set(bucket.Id, stillSuspended);
+    /// <summary>The same for the row of one bucket.</summary>
+    public void Resume(byte[] key, byte[] value)
+    {
+        BucketRow bucket = _rows.Bucket(BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)))!;
+        List<BucketLink> stillSuspended = [];
+        foreach (BucketLink link in BucketLinks.Parser.ParseFrom(value).Items)
+        {
+            if (_rows.MayReplicate(bucket, link))
+                Resume(bucket, link);
+            else
+                stillSuspended.Add(link);
         }
+
+        Set(bucket.Id, stillSuspended);
     }
 
     // Nobody knows what the other site has sent, so the stream scans. A Predastore target takes only what it lacks. A third-party

@@ -24,8 +24,8 @@ public sealed class LateWriteSpecs : IDisposable
     public static IEnumerable<object[]> Cases
         => from steps in new[] { ("old", "new"), ("old", "delete"), ("old", "erase"), ("delete", "new") }
            from hasVersions in new[] { true, false }
-           from hasNewLeader in new[] { true, false }
-           select new object[] { steps.Item1, steps.Item2, hasVersions, hasNewLeader };
+           from newLeader in new[] { "never", "before the retry", "after the retry", "after the next change" }
+           select new object[] { steps.Item1, steps.Item2, hasVersions, newLeader };
 
     public void Dispose()
     {
@@ -35,15 +35,16 @@ public sealed class LateWriteSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public async Task Late_request_should_not_stay_on_top(string late, string next, bool hasVersions, bool hasNewLeader)
+    public async Task Late_request_should_not_stay_on_top(string late, string next, bool hasVersions, string newLeader)
     {
         _other.State = _other.State with { HasVersions = hasVersions };
         string id = await DelayAsync(late);
-        if (hasNewLeader)
-            _source.Connect(_other);
+        ChangeLeader("before the retry");
         await _source.DrainAsync();
+        ChangeLeader("after the retry");
         await (next == "new" ? _source.PutAsync("k", [next]) : _source.DeleteAsync("k", next == "erase" ? id : ""));
         await _source.DrainAsync();
+        ChangeLeader("after the next change");
         string? expected = Current;
         await BeatAsync(TimeSpan.FromMinutes(14));
 
@@ -55,6 +56,14 @@ public sealed class LateWriteSpecs : IDisposable
         int versions = _other.Versions.Count;
         await BeatAsync(TimeSpan.FromHours(1));
         Assert.Equal(versions, _other.Versions.Count);
+        await BeatAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(0, (await _source.ViewAsync()).Stream.Watched);
+
+        void ChangeLeader(string when)
+        {
+            if (newLeader == when)
+                _source.Connect(_other);
+        }
     }
 
     [Fact]

@@ -1,0 +1,117 @@
+using Predastore.Actors.Metadata;
+using Predastore.Shards.Disk;
+using Predastore.Testing.Disk;
+
+namespace Predastore.Actors.Tests.Metadata;
+
+/// <summary>A state machine that counts the rows and bytes that each command and query reads and writes.</summary>
+internal sealed class WorkMeter : IOrderedKv
+{
+    /// <summary>The limits of one command or query.</summary>
+    public const long RowsMax = 25_000, BytesMax = 8 << 20;
+
+    private readonly IOrderedKv _database = new MemoryKvFactory().Open("/state", new OrderedKvOptions(WriteAheadLog: false));
+    private readonly MetadataStore _store;
+    private long _rows, _bytes;
+
+    public WorkMeter() => _store = new MetadataStore(this);
+
+    /// <summary>Applies the entries of a log that it lacks, and returns the most work of each kind of command.</summary>
+    public Dictionary<string, Work> Replay(List<MetadataEntry> log)
+    {
+        Dictionary<string, Work> most = [];
+        foreach (MetadataEntry entry in log.Skip((int)_store.AppliedIndex))
+        {
+            Command command = Command.Parser.ParseFrom(entry.Data.Span);
+            string kind = $"{command.OpCase} {command.ChangeSite?.StepCase}".TrimEnd();
+            (Work work, Work before) = (Measure(() => _store.Apply([entry])), most.GetValueOrDefault(kind));
+            most[kind] = new(Math.Max(work.Rows, before.Rows), Math.Max(work.Bytes, before.Bytes));
+        }
+
+        return most;
+    }
+
+    public Work Ask(Query query) => Measure(() => _store.Answer(query));
+
+    public byte[]? Get(ReadOnlySpan<byte> key) => Count(key, _database.Get(key));
+
+    public void Write(KvBatch batch, bool sync)
+    {
+        foreach ((byte[] key, byte[]? value) in batch.Operations)
+            Count(key, value);
+        _database.Write(batch, sync);
+    }
+
+    public void Flush() => _database.Flush();
+
+    public IKvView View() => new CountingView(this, _database.View());
+
+    public void Dispose() => _database.Dispose();
+
+    private Work Measure(Action work)
+    {
+        (_rows, _bytes) = (0, 0);
+        work();
+        return new(_rows, _bytes);
+    }
+
+    private byte[]? Count(ReadOnlySpan<byte> key, byte[]? value)
+    {
+        (_rows, _bytes) = (_rows + 1, _bytes + key.Length + (value?.Length ?? 0));
+        return value;
+    }
+
+    internal readonly record struct Work(long Rows, long Bytes)
+    {
+        public bool IsBounded => Rows <= RowsMax && Bytes <= BytesMax;
+    }
+
+    private sealed class CountingView(WorkMeter meter, IKvView view) : IKvView
+    {
+        public byte[]? Get(ReadOnlySpan<byte> key) => meter.Count(key, view.Get(key));
+
+        public IKvCursor Cursor() => new CountingCursor(meter, view.Cursor());
+
+        public IKvCursor CursorBefore(byte[] end) => new CountingCursor(meter, view.CursorBefore(end));
+
+        public void Dispose() => view.Dispose();
+    }
+
+    private sealed class CountingCursor(WorkMeter meter, IKvCursor cursor) : IKvCursor
+    {
+        public bool Valid => cursor.Valid;
+
+        public ReadOnlySpan<byte> Key => cursor.Key;
+
+        public ReadOnlySpan<byte> Value => cursor.Value;
+
+        public void Seek(ReadOnlySpan<byte> key)
+        {
+            cursor.Seek(key);
+            Count();
+        }
+
+        public void SeekForPrev(ReadOnlySpan<byte> key)
+        {
+            cursor.SeekForPrev(key);
+            Count();
+        }
+
+        public void Next()
+        {
+            cursor.Next();
+            Count();
+        }
+
+        public void Prev()
+        {
+            cursor.Prev();
+            Count();
+        }
+
+        public void Dispose() => cursor.Dispose();
+
+        private void Count()
+            => (meter._rows, meter._bytes) = (meter._rows + 1, meter._bytes + (Valid ? Key.Length + Value.Length : 0));
+    }
+}
