@@ -95,7 +95,7 @@ public sealed class TableSnapshotSpecs : IDisposable
         ISnapshotSource tables = _leader.TakeTables()!;
         byte[] bytes = Snapshots.Read(tables);
 
-        IOException refusal = Assert.Throws<IOException>(
+        IOException refusal = Assert.Throws<DiskFullException>(
             () => Snapshots.Receive(small, tables.Position, bytes, bytes.Length, tables: true));
 
         Assert.Contains("has room for only 0 MiB", refusal.Message);

@@ -122,8 +122,9 @@ public sealed class SiteRejoinSpecs : SitePairSpecs
         East.SetKey("AKIA2", "waits");
         await _pair.RunAsync();
 
-        // SiteRollbackSpecs has the step of level 4.
-        Assert.Equal([ChangeSite.StepOneofCase.Resign], Enum.GetValues<ChangeSite.StepOneofCase>().Except(
+        // SiteRollbackSpecs has the step of level 4, and SiteTaskSpecs that of level 7.
+        ChangeSite.StepOneofCase[] later = [ChangeSite.StepOneofCase.Resign, ChangeSite.StepOneofCase.Resume];
+        Assert.Equal(later, Enum.GetValues<ChangeSite.StepOneofCase>().Except(
             East.Bench.Log.Concat(West.Bench.Log)
                 .Select(entry => Command.Parser.ParseFrom(entry.Data.Span).ChangeSite?.StepCase ?? 0)));
         East.WriteGoldenLog("level-3");

@@ -14,14 +14,15 @@ public sealed class ListObjectsSpecs : DoorSpecs
         foreach (string key in new[] { "a", "c" })
             await _s3.PutObjectAsync(new PutObjectRequest { BucketName = bucket, Key = key, ContentBody = "x" });
 
-        // As if a great many deleted keys stood before "a", and as many behind it.
+        // As if more deleted keys stood before "a" than the ten queries of one request pass, and many behind it.
+        string lastDeleted = new('Z', 10);
         _door.Store.Bend = (query, answer) =>
         {
-            if (query.ListVersions is not { After: "" or "Z" } list)
+            if (query.ListVersions is not { After: "" or ['Z', ..] } list)
                 return;
-            while (answer.Entries.Count > (list.After == "Z" ? 1 : 0))
+            while (answer.Entries.Count > (list.After == lastDeleted ? 1 : 0))
                 answer.Entries.RemoveAt(answer.Entries.Count - 1);
-            (answer.Truncated, answer.NextAfter) = (true, list.After == "Z" ? "b" : "Z");
+            (answer.Truncated, answer.NextAfter) = (true, list.After == lastDeleted ? "b" : list.After + "Z");
         };
         var keys = new List<string>();
         var markers = new List<string?>();
@@ -35,7 +36,7 @@ public sealed class ListObjectsSpecs : DoorSpecs
         while (page.IsTruncated == true && markers[^1] is not null);
 
         Assert.Equal(["a", "c"], keys);
-        Assert.Equal(["Z", "b"], markers.Take(2));
+        Assert.Equal([lastDeleted, "b"], markers.Take(2));
     }
 
     [Fact]
