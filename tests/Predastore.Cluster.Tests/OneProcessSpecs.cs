@@ -52,8 +52,13 @@ public sealed partial class OneProcessSpecs : IDisposable
         _hosts.StartLine(1, ["--base-path", _hosts.PathOf("")], null, null, variables: []);
         await _hosts.PrintsAsync(1, "Press Ctrl-C");
         string text = _hosts.Printed(1);
-        Dictionary<string, string> variables = Variable().Matches(text).ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
+
+        // The output is no terminal, so the guide has a command that reads the secret.
+        string exports = string.Join('\n', text.Split('\n').Where(line => line.StartsWith("  export ", StringComparison.Ordinal)));
+        (_, string exported) = await Clients.ClientSpecs.RunAsync("bash", ["-c", $"{exports}\nenv"], _hosts.PathOf(""), []);
+        Dictionary<string, string> variables = Variable().Matches(exported).ToDictionary(match => match.Groups[1].Value, match => match.Groups[2].Value);
         Assert.Contains("aws s3 mb s3://demo", text);
+        Assert.DoesNotContain(variables["AWS_SECRET_ACCESS_KEY"], text);
         return SetupFolder.ClientOf(variables);
     }
 

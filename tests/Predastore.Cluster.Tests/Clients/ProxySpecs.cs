@@ -35,6 +35,7 @@ public sealed class ProxySpecs(ITestOutputHelper output) : OneServerSpecs
         await _server.StartAsync(_server["data"]);
         (int missing, string why) = await ClientSpecs.RunAsync("bash", ["-c", Probe, proxy], _server[""], Variables(proxy));
         Skip.If(missing != 0, $"A proxy or client is missing; scripts/clients.sh fetches them: {why}");
+        await _server.TypeAsync("admin public-access set --acls honour");
         using var ca = DevelopmentCa.Create("proxies");
         IssuedCertificate issued = ca.IssueNode(1, [_server.Host]);
         Write("ca.pem", ca.CertificatePem);

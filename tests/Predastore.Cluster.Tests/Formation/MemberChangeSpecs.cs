@@ -26,7 +26,7 @@ public sealed class MemberChangeSpecs(ITestOutputHelper output) : HostsSpecs
         await _hosts.ReadyAsync(2);
         await _hosts.SettledAsync(2, nodes: 3);
 
-        string[] join = [_hosts.Data(4), "--join", _hosts.Address(1), "--token"];
+        string[] join = [_hosts.Data(4) + "/d{1...2}", "--join", _hosts.Address(1), "--token"];
         await _hosts.RefusedAsync(4, [.. join, outdated], "before a master key rotation");
         _hosts.Start(4, [.. join, await TokenAsync(), .. KeyOf(4)], variables: []);
         await _hosts.SettledAsync(4, nodes: 4);

@@ -27,7 +27,9 @@ public sealed class NameSpecs : HostsSpecs
         await _hosts.StopAsync(3);
         await _hosts.PrintsAsync(1, $"Node {node} has shut down [node {node} = {host}]");
         Assert.Matches($@"{Regex.Escape(disk)} +│ in +│ unreachable", await _hosts.AdminAsync(1, "disk", "list"));
-        Assert.Contains($"[disk {id} = {disk}]", (await _hosts.AdminAsync(1, "disk", "scrub")).ReplaceLineEndings(""));
+        CommandResult scrub = await _hosts.TryAsync(1, "admin", "disk", "scrub");
+        Assert.Equal(6, scrub.ExitCode);
+        Assert.Contains($"[disk {id} = {disk}]", (scrub.Output + scrub.Error).ReplaceLineEndings(""));
         Assert.Equal(host, (await _hosts.Admin.CallAsync(TrafficActions.Show, new())).Single(one => one.Node == node).Name);
         Assert.Matches($@"{node} +│ {Regex.Escape(host)} +│ down, maintenance", await _hosts.AdminAsync(1, "node", "list"));
         Assert.Matches(

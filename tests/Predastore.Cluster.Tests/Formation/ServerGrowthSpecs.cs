@@ -38,6 +38,9 @@ public sealed class ServerGrowthSpecs : HostsSpecs
         File.Copy(_hosts.Own(2, "master.key"), _hosts.PathOf("saved.key"));
         await _hosts.AdminAsync(3, "master-key", "confirm-saved", "--file", _hosts.PathOf("saved.key"));
         await _hosts.StatusAsync(3, status => status.Warnings.Count == 0);
+        await Wait.UntilAsync(
+            async () => (await _hosts.TryAsync(3, "admin", "backup", "status")).ExitCode == 0,
+            TimeSpan.FromMinutes(2), "the backup that has waited for the key");
         Assert.Contains("21600", await _hosts.AdminAsync(3, "backup", "status", "--json"));
         string shared = await _hosts.AdminAsync(3, "settings", "show");
         Assert.Contains("cors_origins = []", shared);

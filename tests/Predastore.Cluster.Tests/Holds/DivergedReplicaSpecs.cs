@@ -135,7 +135,9 @@ public sealed class DivergedReplicaSpecs(ITestOutputHelper output)
     {
         ulong before = (await cluster.StatusAsync()).Raft.CommitIndex;
         string agree = $"{count} replicas agree at log index ";
-        await cluster.Admin.AdminAsync("disk", "scrub");
+
+        // The exit code says whether the disks of a stopped node were left out.
+        Assert.Equal(count == "3 of 3" ? 0 : 6, (await cluster.Admin.TryAdminAsync("disk", "scrub")).ExitCode);
         await UntilAsync(cluster, status => status.Nodes.SelectMany(node => node.Jobs ?? []).Any(job
             => job.Progress?.Split(agree) is ["", var text] && ulong.TryParse(text, out ulong index) && index > before));
     }

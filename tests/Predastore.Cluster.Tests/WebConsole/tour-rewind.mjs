@@ -228,7 +228,7 @@ await run({
     await see('The failure of one disk loses data.');
     await see(/iB more history fits/);
     await see('--advertise THIS_HOST');
-    await see('_predastore/master.key');
+    await see('s3d admin master-key export');
     await see('No backups are scheduled.');
     await look('safety');
     await visit('backups');
