@@ -99,7 +99,7 @@ public sealed class S3Endpoint : IAsyncDisposable
         { Closing = ending.Token };
         SiteService? site = options.Site is { } ofSite ? new SiteService(ofSite.PartsOf(gate)) : null;
         if (site is not null)
-            gate.RequireWritableSiteAsync = site.RefuseEarlyAsync;
+            (gate.RequireWritableSiteAsync, gate.PrepareFailoverAsync) = (site.RefuseEarlyAsync, site.PrepareFailoverAsync);
         ReplicationService? ends = options.LinkStore is { } linkStore
             ? new ReplicationService(gate, linkStore, options.Transfers, site is null ? null : site.Sender.WithSettingsFirst)
             : null;

@@ -27,11 +27,17 @@ public sealed class SiteAdmin(Gate gate, SiteOptions options)
                 ? _control.CancelSwitchAsync(cancel)
                 : SwitchAsync(new SwitchoverOptions(request.Force, request.DrainSeconds), cancel),
             cancel)),
-        SiteActions.Promote.By(cancel => RunAsync(() => _control.PromoteAsync(cancel), cancel)),
+        SiteActions.Promote.By(cancel => RunAsync(() => PromoteAsync(cancel), cancel)),
         SiteActions.Rejoin.By((request, cancel) => RunAsync(() => _control.RejoinAsync(request.GiveUp, cancel), cancel)),
         SiteActions.Report.By(ReportAsync),
         SiteActions.Leave.By(cancel => RunAsync(() => _control.LeaveAsync(cancel), cancel)),
     ];
+
+    internal async Task PromoteAsync(CancellationToken cancel)
+    {
+        await gate.PrepareFailoverAsync(cancel);
+        await _control.PromoteAsync(cancel);
+    }
 
     private async Task<SiteStatus> RunAsync(Func<Task> change, CancellationToken cancel)
     {

@@ -68,6 +68,13 @@ public sealed class SiteService
         }
     }
 
+    /// <summary>Call it before a failover. A startup check that ran only afterwards would wait for the failed site.</summary>
+    internal async Task PrepareFailoverAsync(CancellationToken cancel)
+    {
+        if (await RefreshRoleAsync(cancel) is { Row.Leads: false })
+            await _startupCheck.EnsureDoneAsync(cancel);
+    }
+
     /// <summary>
     /// Refuses a write to a read-only site before the client uploads its body. The state machine checks again at the commit. The
     /// role is read only if the site was read-only when last seen, so a primary pays nothing, and a promoted site accepts writes

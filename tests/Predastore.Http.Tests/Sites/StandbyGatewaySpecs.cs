@@ -47,6 +47,17 @@ public sealed class StandbyGatewaySpecs : DoorSpecs
     }
 
     [Fact]
+    public async Task Standby_that_is_promoted_just_after_its_start_should_not_wait_for_the_failed_site()
+    {
+        await FollowAsync();
+        var options = new SiteOptions(new SendingStore(_door.Store), () => new Dictionary<string, string>(), "");
+
+        await new SiteAdmin(_door.Gate, options).PromoteAsync(default);
+
+        Assert.Equal(200, (await Put.SendAsync()).Status);
+    }
+
+    [Fact]
     public async Task Standby_should_refuse_a_forced_delete_even_of_a_key_that_has_not_arrived()
     {
         await FollowAsync();
