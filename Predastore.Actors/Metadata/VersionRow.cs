@@ -2,7 +2,7 @@ using Google.Protobuf;
 
 namespace Predastore.Actors.Metadata;
 
-/// <content>How replication identifies a version.</content>
+/// <content>How replication and migration identify and complete a version.</content>
 public sealed partial class VersionRow
 {
     /// <summary>The ID of its data row or upload; empty if it has no shards.</summary>
@@ -27,6 +27,17 @@ public sealed partial class VersionRow
         Since = Since,
         Attributes = new Attributes(),
     };
+
+    /// <summary>Takes the attributes, tags and locks that were read at the source of a migration.</summary>
+    internal void TakeHeadersOf(VersionRow fetched)
+    {
+        Attributes = fetched.Attributes;
+        Retention = fetched.Retention is { Mode: LockMode.LockNone } ? null : fetched.Retention;
+        (LegalHold, LegalHoldKnown, OldKmsKey) = (fetched.LegalHold, fetched.LegalHoldKnown, fetched.OldKmsKey);
+        if (Remote is not null)
+            Checksum = fetched.Checksum;
+        Apply.RowRules.Assign(Tags, fetched.Tags);
+    }
 
     /// <summary>Its position; null for the null version, of which a key has only one.</summary>
     public Position? Slot => IsNull ? null : Position;

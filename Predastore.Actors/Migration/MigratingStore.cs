@@ -149,12 +149,12 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
                 if (result.Entries.Count > 0
                     && (readThrough.Time.GetElapsedTime(started) > ListingPageTimeMax || query.Walked.Ranges.Count > RangesMax))
                     return new QueryResult(result) { Code = ResultCode.ResultOk, Truncated = true, Moves = null };
-                await readThrough.ResolveNeedsAsync(result.Bucket.Name, result.Moves.Needs, query.Walked, pageRows, cancel)
-                    .ConfigureAwait(false);
+                if (await ResolveAsync(query, result, pageRows, cancel).ConfigureAwait(false) is { } unstored)
+                    return unstored;
             }
             else if (NeedsParts(query, result))
             {
-                await readThrough.FetchDataAsync(result, cancel).ConfigureAwait(false);
+                await ResolveAsync(query, result, pageRows, cancel).ConfigureAwait(false);
             }
             else if (result is { Code: ResultCode.ResultNoSuchKey, Bucket.Move.Phase: MigrationPhase.Copying }
                 && !await readThrough.IsMissingAsync(
@@ -167,6 +167,25 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
             {
                 return result;
             }
+        }
+    }
+
+    // Imports what a query needs, which is then repeated. On full disks, it returns the result without an import if it can.
+    private async Task<QueryResult?> ResolveAsync(Query query, QueryResult result, int pageRows, CancellationToken cancel)
+    {
+        try
+        {
+            Task import = result.Code == ResultCode.ResultMoving
+                ? readThrough.ResolveNeedsAsync(result.Bucket.Name, result.Moves.Needs, query.Walked, pageRows, cancel)
+                : readThrough.FetchDataAsync(result, cancel);
+            await import.ConfigureAwait(false);
+            return null;
+        }
+        catch (StoreException error) when (error.Failure == StoreFailure.Full)
+        {
+            return query.GetVersion is { PartNumber: 0 } version && result.Moves?.Needs is [{ Headers: { } listed }]
+                ? await readThrough.WithSourceHeadersAsync(version, listed, cancel).ConfigureAwait(false)
+                : throw new StoreException(StoreFailure.Unavailable, error.Message, error) { Advice = ReadThrough.NotCopiedYet };
         }
     }
 
@@ -191,7 +210,13 @@ internal sealed class MigratingStore(IObjectStore store, ReadThrough readThrough
                 var byVersionId = new GetVersion(query) { VersionId = VersionId.Format(found.Version), Known = true };
                 IObjectReader reader = await store.OpenAsync(byVersionId, cancel).ConfigureAwait(false);
                 if (reader.Version.Version is { Remote: null } row && row.Position.Equals(found.Version.Position))
+                {
+                    // On full disks, only the earlier result has the headers from after the cutover.
+                    if (row.Headers != HeadersRead.HeadersFinal)
+                        row.TakeHeadersOf(found.Version);
                     return reader;
+                }
+
                 await reader.DisposeAsync().ConfigureAwait(false);
             }
 

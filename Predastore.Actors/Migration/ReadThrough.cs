@@ -85,6 +85,24 @@ internal sealed class ReadThrough(
                 .ConfigureAwait(false);
     }
 
+    /// <summary>Answers a query with headers from the source, which cannot be stored. Null if the version has changed.</summary>
+    public async Task<QueryResult?> WithSourceHeadersAsync(GetVersion query, ListedVersion listed, CancellationToken cancel)
+    {
+        if (await metadata.FindAsync(query.Bucket, cancel).ConfigureAwait(false) is not { } source)
+            return null;
+        VersionRow headers = await VersionFetcher.PeekHeadersAsync(source, listed, cancel).ConfigureAwait(false);
+        var known = new Query { GetVersion = new GetVersion(query) { Known = true } };
+        QueryResult found = await metadata.Store.QueryAsync(known, cancel).ConfigureAwait(false);
+        if (found is not { Code: ResultCode.ResultOk, Version: { } row } || !Stamp.IsImported(row.Position)
+            || ListedVersion.Of(row).Stamp != listed.Stamp)
+            return null;
+
+        // A client may have changed final headers since.
+        if (row.Headers != HeadersRead.HeadersFinal)
+            row.TakeHeadersOf(headers);
+        return found;
+    }
+
     /// <summary>True if the bucket has not been cut over, and the source lacks the key too.</summary>
     public async Task<bool> IsMissingAsync(string bucket, string key, CancellationToken cancel)
         => await metadata.FindAsync(bucket, cancel).ConfigureAwait(false) is { IsCutOver: false } source

@@ -51,6 +51,10 @@ internal sealed class VersionFetcher(MigrationMetadata metadata, SourceGuard gua
         }
     }
 
+    /// <summary>Reads the headers without storing them.</summary>
+    public static async Task<VersionRow> PeekHeadersAsync(BucketSource source, ListedVersion listed, CancellationToken cancel)
+        => (await OpenAsync(source, listed, withBytes: false, cancel).ConfigureAwait(false)).Headers;
+
     /// <summary>Copies the data and the headers.</summary>
     /// <param name="source">The bucket.</param>
     /// <param name="listed">The version.</param>

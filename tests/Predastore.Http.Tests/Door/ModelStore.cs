@@ -46,6 +46,8 @@ public sealed class ModelStore : IObjectStore, IDisposable
     /// <summary>Feature level in force: a test may set an older one.</summary>
     public uint FeatureLevel { get; set; } = FeatureLevels.Max;
 
+    public bool IsMetadataFull { get; set; }
+
     /// <summary>The clock of commands, in Unix milliseconds.</summary>
     public Func<long> NowMs { get; set; } = () => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
 
@@ -98,6 +100,8 @@ public sealed class ModelStore : IObjectStore, IDisposable
         if (before is not null)
             await before();
         Assert.InRange(CommandLevel.Of(command, BucketSettings.Levels), FeatureLevels.Min, FeatureLevel);
+        if (IsMetadataFull && Actors.Metadata.Replica.MetadataSpace.Grows(command))
+            throw new StoreException(StoreFailure.Full, "the metadata disk is full");
         if (command.CreateBucket is { Key: null } create)
             create.Key = new WrappedKey { KeyVersion = 1, Blob = Hash(create.Name) };
         return CommandSize.Refusal(command) ?? await ProposeAsync(command);

@@ -39,6 +39,24 @@ public sealed class MigrationClientSpecs
             "InvalidBucketState", (await WireDoor.RefusedAsync(() => gateway.S3.DeleteBucketAsync(gateway.Bucket))).Code);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Read_should_have_the_current_headers_although_the_disks_are_full(bool isCopied)
+    {
+        await using MigratingGateway gateway = await MigratingGateway.StartAsync();
+        SourceEntry entry = gateway.PutInSource("k", isNull: true, "text");
+        await gateway.WalkAsync();
+        if (isCopied)
+            await gateway.FillAsync();
+        entry.Headers.Attributes.ContentType = "text/new";
+        await gateway.CutAsync();
+        gateway.Door.Store.IsMetadataFull = true;
+
+        Assert.Equal("text/new", (await gateway.S3.GetObjectMetadataAsync(gateway.Bucket, "k")).Headers.ContentType);
+        Assert.Equal("text", await gateway.GetAsync("k"));
+    }
+
     [Fact]
     public async Task Rename_should_wait_for_the_cutover_and_fetch_the_data_of_its_source()
     {

@@ -133,12 +133,7 @@ internal sealed class FetchResults(ApplyContext context, MigrationRecord record,
         row.Headers = fill.AfterCut ? HeadersRead.HeadersFinal : HeadersRead.HeadersBeforeCut;
         if (!fill.Headers)
             return;
-        row.Attributes = fetched.Attributes;
-        row.Retention = fetched.Retention is { Mode: LockMode.LockNone } ? null : fetched.Retention;
-        (row.LegalHold, row.LegalHoldKnown, row.OldKmsKey) = (fetched.LegalHold, fetched.LegalHoldKnown, fetched.OldKmsKey);
-        if (row.Remote is not null)
-            row.Checksum = fetched.Checksum;
-        Assign(row.Tags, fetched.Tags);
+        row.TakeHeadersOf(fetched);
         context.Intake.Admit(bucket, row);
         if ((row.LegalHold || row.Retention is not null) && bucket is { ObjectLock: false, Versioning: Versioning.Enabled })
         {
