@@ -12,10 +12,8 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : HostsSpecs
     [Fact]
     public async Task Cluster_should_start_without_the_replica_drives_of_two_voters()
     {
-        await StartAsync("--shards", "2+1");
+        await StartAsync();
         await _hosts.SettledAsync(3, nodes: 3);
-        Assert.Empty(Mirrored());
-        await _hosts.AdminAsync(3, "erasure", "set", "--data", "2", "--parity", "2");
         await _hosts.StatusAsync(3, status => status.Raft.DisksSpared == 2);
         Assert.Equal([1, 2], Mirrored());
         var load = LedgerLoad.Of(_hosts, output);
@@ -35,9 +33,9 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : HostsSpecs
     private IEnumerable<int> Mirrored()
         => All.Where(host => Directory.Exists($"{_hosts.Data(host)}/d2/_predastore/disk/metadata"));
 
-    private Task StartAsync(params string[] more)
+    private Task StartAsync()
     {
-        Array.ForEach(All, host => _hosts.Start(host, [.. _hosts.Line(All).Select(url => url + "/d{1...2}"), .. more]));
+        Array.ForEach(All, host => _hosts.Start(host, [.. _hosts.Line(All).Select(url => url + "/d{1...2}")]));
         return _hosts.ReadyAsync(All);
     }
 }

@@ -57,8 +57,6 @@ internal sealed class HardwareStore : IDisposable
         foreach (int host in _hosts)
         {
             string[] words = [.. line, "--address", $"{_servers.Address(host)}:9000", "--console-address", "off"];
-            if (_layout.Hosts > 1)
-                words = [.. words, "--shards", $"{_layout.Data}+{_layout.Parity}"];
             _servers.Start(host, words, prefix: Drives.Prefix(_library));
         }
 
