@@ -76,7 +76,7 @@ public sealed class Gate
     /// <summary>Throws if this site is known to take no writes. It is set before the gate opens.</summary>
     internal Func<CancellationToken, ValueTask> RequireWritableSiteAsync { get; set; } = static _ => ValueTask.CompletedTask;
 
-    /// <inheritdoc cref="Sites.SiteService.PrepareFailoverAsync"/>
+    /// <summary>Runs before a failover, so that no write waits for the failed site. It is set before the gate opens.</summary>
     internal Func<CancellationToken, Task> PrepareFailoverAsync { get; set; } = static _ => Task.CompletedTask;
 
     /// <summary>Checks signatures.</summary>
