@@ -457,4 +457,10 @@ public static class Feature
 
     /// <summary>The command that deletes a bucket ends only a limited number of open uploads.</summary>
     public const uint BoundedBucketDeletion = 7;
+
+    /// <summary>An index finds buckets and replication streams by their owner, bucket or target.</summary>
+    public const uint NameIndex = 7;
+
+    /// <summary>Users are counted, and there are limits for buckets, users and open uploads.</summary>
+    public const uint StoreLimits = 7;
 }

@@ -160,6 +160,8 @@ internal sealed class IamApi(Gate gate)
                 return false;
             case ResultCode.ResultTaken:
                 throw IamError.Exists(result.Message);
+            case ResultCode.ResultQuotaExceeded:
+                throw IamError.Limit(result.Message);
             default:
                 throw StoreResults.ErrorOf(result.Code, result.Message);
         }

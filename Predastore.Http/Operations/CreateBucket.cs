@@ -48,6 +48,8 @@ internal static class CreateBucket
         if (atOnce && ownership != ObjectOwnership.None)
             create.Documents.Add(BucketSettings.Ownership.Document, ByteString.CopyFrom(RightsDocuments.BytesOf(ownership)));
         CommandResult result = await request.Store.ExecuteAsync(new Command { CreateBucket = create }, request.Cancel);
+        if (result.Code == ResultCode.ResultQuotaExceeded)
+            throw S3Error.TooManyBuckets.Because(result.Message);
         if (result.Code != ResultCode.ResultBucketOwnedByYou || !(isForced || MayRepeat(request, create.Region)))
         {
             StoreResults.Require(result.Code);

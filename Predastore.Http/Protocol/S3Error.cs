@@ -87,6 +87,7 @@ public sealed record S3Error(string Code, int Status, string Message)
     public static readonly S3Error StorageFull = new(
         "InsufficientStorage", 507,
         "Disks that this write needs are full, even if others have space. 's3d status' shows what takes the space.");
+    public static readonly S3Error TooManyBuckets = new("TooManyBuckets", 400, "The store has as many buckets as it allows.");
     public static readonly S3Error UnexpectedContent = new("UnexpectedContent", 400, "This request does not support content");
     public static readonly S3Error UnresolvableGrantByEmail = new("UnresolvableGrantByEmailAddress", 400, "The e-mail address you provided does not match any account on record.");
     public static readonly S3Error XAmzContentSha256Mismatch = new("XAmzContentSHA256Mismatch", 400, "The provided 'x-amz-content-sha256' header does not match what was computed.");

@@ -154,10 +154,7 @@ public sealed class RocksKv : IOrderedKv
 
     /// <summary>A cursor took long for one move to this key, perhaps because it crossed deleted rows.</summary>
     internal void NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
-    {
-        _sweep?.NoteSlowMove(key, ticks);
-        _upkeep.Request();
-    }
+        => _upkeep.Request(isUrgent: _sweep?.NoteSlowMove(key, ticks) == true);
 
     internal byte[]? Get(ReadOnlySpan<byte> key, RocksReadOptions options)
     {

@@ -58,7 +58,7 @@ internal sealed class RocksKvView : IKvView
 /// <summary>A RocksDB iterator; keeps its database open until disposed.</summary>
 internal sealed class RocksKvCursor : IKvCursor
 {
-    private static readonly long SlowMoveTicks = Stopwatch.Frequency / 500;
+    private static readonly long SlowMoveTicks = Stopwatch.Frequency / 1000;
 
     private readonly RocksKv? _kv;
     private readonly RocksIterator _iterator;

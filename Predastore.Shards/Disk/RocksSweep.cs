@@ -17,12 +17,14 @@ internal sealed class RocksSweep(RocksDb db, Func<SpaceBudget> budget)
     private const int DeletionsPerSuspect = 128;
     private const int SuspectsMax = 1024;
     private const int SlowMovesMax = 8;
+    private static readonly long WastedTicksMin = Stopwatch.Frequency / 10;
 
     private static readonly TimeSpan RoundMax = TimeSpan.FromSeconds(20);
 
     private readonly Lock _lock = new();
     private readonly List<byte[]> _suspects = [];
     private readonly PriorityQueue<byte[], long> _slowest = new();
+    private long _wastedTicks, _lastRoundTicks;
 
     public bool HasSuspects
     {
@@ -42,28 +44,38 @@ internal sealed class RocksSweep(RocksDb db, Func<SpaceBudget> budget)
     /// <summary>
     /// Only the slowest moves of a round count. On a hard disk most moves are slow, and each suspect costs seeks.
     /// </summary>
-    public void NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
+    /// <returns>True if there were enough deletions for a run, and the cursors have lost more time than a round takes.</returns>
+    public bool NoteSlowMove(ReadOnlySpan<byte> key, long ticks)
     {
         lock (_lock)
         {
             _slowest.Enqueue(key.ToArray(), ticks);
             if (_slowest.Count > SlowMovesMax)
                 _slowest.Dequeue();
+            _wastedTicks += ticks;
+            return _suspects.Count >= (int)RunRowsMin / DeletionsPerSuspect
+                && _wastedTicks >= Math.Max(WastedTicksMin, _lastRoundTicks);
         }
     }
 
     /// <summary>Looks at the suspects for a limited time. Those that are left wait for the next round.</summary>
     public void Run(Func<bool> isCancelled)
     {
-        if (!HasSuspects || !CanHelp())
-            return;
+        var start = Stopwatch.GetTimestamp();
+        if (HasSuspects && CanHelp())
+            Sweep(start, isCancelled);
+        lock (_lock)
+            (_wastedTicks, _lastRoundTicks) = (0, Stopwatch.GetTimestamp() - start);
+    }
+
+    private void Sweep(long start, Func<bool> isCancelled)
+    {
         lock (_lock)
         {
             while (_slowest.TryDequeue(out var slow, out _))
                 Suspect(slow);
         }
 
-        var start = Stopwatch.GetTimestamp();
         List<(byte[]? From, byte[]? To)> swept = [];
         while (!isCancelled() && Stopwatch.GetElapsedTime(start) < RoundMax && TakeSuspect() is { } key)
         {

@@ -1,8 +1,8 @@
 namespace Predastore.Shards.Disk;
 
 /// <summary>
-/// Sizes and sweeps a database a minute after somebody asked for it, or sooner on a disk that is low on space.
-/// An idle database has no timer and no thread. Thread-safe.
+/// Sizes and sweeps a database a minute after somebody asked for it, or sooner if its disk is low on space or its cursors lose
+/// much time on deleted rows. An idle database has no timer and no thread. Thread-safe.
 /// </summary>
 internal sealed class RocksUpkeep : IDisposable
 {

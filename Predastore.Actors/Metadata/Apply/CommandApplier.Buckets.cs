@@ -23,6 +23,7 @@ internal sealed partial class CommandApplier
             return exists;
         }
 
+        if (StoreLimits.AdmitBucket(_context) is { } tooMany) return tooMany;
         if (_context.MasterKeys.AdmitSecrets([create.Key?.Blob]) is { } retired) return retired;
         var row = new BucketRow
         {

@@ -19,6 +19,7 @@ internal sealed partial class CommandApplier
         if (create.Upload is not { } row || !ValidKey(row.Key)) return Refuse(ResultCode.ResultInvalidArgument, "key");
         if (MigrationApplier.CheckNewUpload(bucket) is { } moving) return moving;
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
+        if (_command.CreateUpload is not null && StoreLimits.AdmitUpload(_context, bucket) is { } tooMany) return tooMany;
         row.BucketId = bucket.Id;
         row.UploadId = UploadIdAt(NextPosition(), row);
         row.CreatedMs = _context.CreationTimeMs;

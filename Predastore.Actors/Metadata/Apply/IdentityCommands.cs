@@ -31,6 +31,11 @@ internal readonly struct IdentityCommands(ApplyContext context)
                 return Refuse(ResultCode.ResultTaken, row.Name);
         }
 
+        int oldUsers = moving.Count(one => identities.Find(one.Item1, one.Item2) is { Kind: IdentityType.IdentityUser } old
+            && old.Account == change.Account);
+        int newUsers = change.Puts.Count(row => row.Kind == IdentityType.IdentityUser);
+        if (StoreLimits.AdmitUsers(context, newUsers - oldUsers) is { } tooMany)
+            return tooMany;
         if (context.MasterKeys.AdmitSecrets(change.Puts.Select(row => row.Secret)) is { } retired)
             return retired;
 
@@ -44,9 +49,7 @@ internal readonly struct IdentityCommands(ApplyContext context)
         foreach (IdentityRow row in change.Puts)
         {
             row.Account = change.Account;
-            row.Changed = context.Index;
-            _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
-            _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
+            Put(row);
         }
 
         byte[] changed = new byte[8];
@@ -56,9 +59,21 @@ internal readonly struct IdentityCommands(ApplyContext context)
         return Ok();
     }
 
-    /// <summary>Deletes an identity and its entry in the index of names.</summary>
+    /// <summary>Stores an identity and its entry in the index of names. Delete its old row first.</summary>
+    public void Put(IdentityRow row)
+    {
+        row.Changed = context.Index;
+        if (IsCounted(row) && new IdentityTables(_rows.Now).Find(row.Kind, row.Id) is null)
+            _rows.Counters().Users++;
+        _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
+        _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
+    }
+
+    /// <summary>Deletes an identity that exists, and its entry in the index of names.</summary>
     public void Delete(IdentityRow row)
     {
+        if (IsCounted(row))
+            _rows.Counters().Users--;
         _rows.Delete(KeySchema.Identity(row.Kind, row.Id));
         _rows.Delete(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded));
     }
@@ -68,6 +83,8 @@ internal readonly struct IdentityCommands(ApplyContext context)
 
     /// <summary>Writes the audit row of any command.</summary>
     public void Record(AuditRow audit) => NoteChange(new IdentityTables(_rows.Now).Newest().Index, audit);
+
+    private bool IsCounted(IdentityRow row) => row.Kind == IdentityType.IdentityUser && context.HasFeature(Feature.StoreLimits);
 
     private void NoteChange(ulong identitiesChanged, AuditRow? audit)
     {

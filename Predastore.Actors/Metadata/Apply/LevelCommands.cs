@@ -29,6 +29,8 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
         if (raise is { Level: Feature.PrivateByDefault, IgnoresPublicAcls: true }) IgnorePublicAcls();
         if (raise.Level == Feature.BusyStreams) IndexStreams();
+        if (raise.Level == Feature.NameIndex) IndexNames();
+        if (raise.Level == Feature.StoreLimits) _rows.Counters().Users = StoreLimits.CountUsers(_rows);
         sites.OnLevelRaised(raise.Level);
         context.Rewind.OnLevelRaised(raise.Level);
         return Raised(cluster, raise);
@@ -62,6 +64,12 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
     {
         foreach (ReplicationStreamRow stream in _rows.Streams())
             _rows.IndexStream(stream.Id, !stream.IsQuiet);
+    }
+
+    private void IndexNames()
+    {
+        foreach ((byte[] key, byte[] value) in _rows.ByName.Entries())
+            _rows.PutRaw(key, value);
     }
 
     private void IgnorePublicAcls()

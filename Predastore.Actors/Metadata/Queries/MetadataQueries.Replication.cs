@@ -24,7 +24,7 @@ public sealed partial class MetadataQueries
             Links = page,
         };
         int limit = Limit(query.Limit, RowsMax);
-        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket ? _rows.Streams().Where(stream => stream.Bucket == query.Bucket)
+        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket ? _rows.ByName.StreamsOf(query.Bucket)
             : query.Busy && result.Cluster?.FeatureLevel >= Feature.BusyStreams
             ? _rows.StreamsAt(PageOf(result, [KeySchema.BusyStreamTable], query.After, limit))
             : PageOf(result, [KeySchema.StreamTable], query.After, limit)
@@ -35,12 +35,10 @@ public sealed partial class MetadataQueries
         if (!isOfOneBucket)
             return result;
 
-        page.Namesakes.AddRange(_rows.Streams().Where(IsNamesake).Take(RowsMax));
+        page.Namesakes.AddRange(page.Links.Select(stream => stream.Target).Distinct().SelectMany(_rows.ByName.StreamsTo)
+            .Where(other => other.State == ReplicationStreamState.Active && other.Bucket != query.Bucket).Take(RowsMax));
         result.Bucket = _rows.Bucket(query.Bucket);
         return result.Bucket is null && page.Links.Count == 0 ? Refuse(ResultCode.ResultNoSuchBucket) : result;
-
-        bool IsNamesake(ReplicationStreamRow other) => other is { Site: false, State: ReplicationStreamState.Active }
-            && other.Bucket != query.Bucket && page.Links.Any(stream => stream.Target == other.Target);
     }
 
     private void DescribeRules(ReplicationPage page)

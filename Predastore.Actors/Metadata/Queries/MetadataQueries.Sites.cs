@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Queries;
@@ -27,7 +28,7 @@ public sealed partial class MetadataQueries
         if (query.Settings && site.Settings is not null)
             page.Settings = ChangedSettings(site, query);
         if (query.Needs)
-            page.Needs.AddRange(_rows.NamedBuckets().SelectMany(bucket => NeedsOf(site, bucket)).Take(NeedsMax));
+            page.Needs.AddRange(NeedsOf(site).Take(NeedsMax));
         if (query.Notes && site.Noted.Count > 0)
         {
             page.Notes.AddRange(
@@ -69,7 +70,7 @@ public sealed partial class MetadataQueries
                 return page;
 
             page.Items.Add(_rows.Current(Setting.Parser.ParseFrom(name)));
-            page.Until = System.Buffers.Binary.BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1));
+            page.Until = BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1));
             bytes += page.Items[^1].CalculateSize();
         }
 
@@ -78,21 +79,27 @@ public sealed partial class MetadataQueries
     }
 
     // Targets and remotes are addresses, so each site has its own. The rules that name them are the same at both.
-    private IEnumerable<string> NeedsOf(SiteRow site, BucketRow bucket)
+    private IEnumerable<string> NeedsOf(SiteRow site)
     {
-        foreach (string name in bucket.Notifications?.Rules.Select(rule => rule.Target).Distinct() ?? [])
+        foreach (BucketRow bucket in site.Role == SiteRole.SiteNone ? [] : _rows.ByName.BucketsWithEvents())
         {
-            if (site.Role != SiteRole.SiteNone
-                && !(_rows.Target(name) is { } target && (target.Accounts.Count == 0 || target.Accounts.Contains(bucket.Owner))))
-                yield return $"The bucket {bucket.Name} sends events to {name}, but this site has no such target for its owner. "
-                    + "Add it with 's3d admin events set'.";
+            foreach (string name in bucket.Notifications.Rules.Select(rule => rule.Target).Distinct())
+            {
+                if (_rows.Target(name)?.Accounts is not { } accounts || (accounts.Count > 0 && !accounts.Contains(bucket.Owner)))
+                    yield return $"The bucket {bucket.Name} sends events to {name}, but this site has no such target for its "
+                        + "owner. Add it with 's3d admin events set'.";
+            }
         }
 
-        foreach (BucketLink link in _rows.SuspendedRules(bucket.Id).Items)
+        foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable]))
         {
-            if (!_rows.MayReplicate(bucket, link))
+            if (_rows.Bucket(BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1))) is not { Dropped: false } bucket)
+                continue;
+            foreach (BucketLink link in BucketLinks.Parser.ParseFrom(value).Items.Where(one => !_rows.MayReplicate(bucket, one)))
+            {
                 yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not "
                     + "allow its owner that remote. Register it with 's3d admin remote set --allow'.";
+            }
         }
     }
 }

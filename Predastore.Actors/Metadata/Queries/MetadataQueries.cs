@@ -6,8 +6,7 @@ namespace Predastore.Actors.Metadata.Queries;
 
 /// <summary>
 /// Answers queries from one consistent view. Pure: what a query asks wrongly or in vain is a code in the result. Every answer is
-/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/> but that over the
-/// buckets of other owners.
+/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/>.
 /// </summary>
 /// <remarks>Pages of objects, uploads, buckets and identities also end at <see cref="RowMemory.PageBytesMax"/>.</remarks>
 /// <param name="view">What is read; the caller disposes it.</param>
@@ -108,17 +107,9 @@ public sealed partial class MetadataQueries(IKvView view)
         int limit = Limit(query.Limit, 10_000);
         long bytes = 0;
         QueryResult result = new();
-        byte[] prefix = KeySchema.Bucket(query.Prefix), deleted = KeySchema.Bucket(KeySchema.DeletedBucketPrefix);
-        byte[] start = KeySchema.Bucket(query.After);
-        if (query.After.Length > 0) start = [.. start, 0];
-        if (start.AsSpan().SequenceCompareTo(prefix) < 0) start = prefix;
-        using IKvCursor cursor = _view.CursorBefore(KeySchema.After(prefix));
-        for (cursor.Seek(start); cursor.Valid && cursor.Key.StartsWith(prefix); cursor.Next())
+        foreach (byte[] stored in BucketsFor(query))
         {
-            // Rewind may keep very many deleted buckets.
-            if (cursor.Key.StartsWith(deleted)) cursor.Seek(KeySchema.After(deleted));
-            if (!cursor.Valid || !cursor.Key.StartsWith(prefix)) break;
-            BucketRow row = query.Brief ? BriefRow(cursor.Value) : BucketRow.Parser.ParseFrom(cursor.Value);
+            BucketRow row = query.Brief ? BriefRow(stored) : BucketRow.Parser.ParseFrom(stored);
             if (row.Dropped || (query.Owner.Length > 0 && row.Owner != query.Owner)) continue;
             if (result.Buckets.Count == limit || bytes >= RowMemory.PageBytesMax)
             {
@@ -128,10 +119,22 @@ public sealed partial class MetadataQueries(IKvView view)
             }
 
             result.Buckets.Add(row);
-            bytes += RowMemory.Of(row);
+            bytes += Math.Max(RowMemory.Of(row), stored.Length);
         }
 
         return result;
+    }
+
+    private IEnumerable<byte[]> BucketsFor(ListBuckets query)
+    {
+        byte[] prefix = KeySchema.Bucket(query.Prefix), deleted = KeySchema.Bucket(KeySchema.DeletedBucketPrefix);
+        byte[] start = query.After.Length > 0 ? [.. KeySchema.Bucket(query.After), 0] : prefix, behind = KeySchema.After(deleted);
+        if (query.Owner.Length > 0 && _rows.ByName.Exists)
+            return _rows.ByName.BucketsOf(query.Owner, prefix[1..], start[1..]);
+
+        // Rewind may keep very many deleted buckets.
+        return _rows.Walk(prefix, start).TakeWhile(row => row.Key.AsSpan().SequenceCompareTo(deleted) < 0)
+            .Concat(_rows.Walk(prefix, start.AsSpan().SequenceCompareTo(behind) > 0 ? start : behind)).Select(row => row.Value);
     }
 
     private static BucketRow BriefRow(ReadOnlySpan<byte> stored)

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
 
@@ -42,6 +43,8 @@ internal static class LostRows
         long count = 0;
         HashSet<ByteString> broken = [];
         ReconcileBucketNames(database);
+        RebuildNameIndex(database);
+        RecountUsers(database);
         Filter(database, KeySchema.OpenUploadTable,
             (rows, key, _) => rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(key))) is not null);
         Filter(database, KeySchema.PartTable, (rows, key, value) =>
@@ -108,6 +111,25 @@ internal static class LostRows
             if (!keeps(rows, cursor.Key.ToArray(), cursor.Value.ToArray()))
                 database.Write(new KvBatch().Delete(cursor.Key), sync: false);
         }
+    }
+
+    private static void RebuildNameIndex(IOrderedKv database)
+    {
+        Filter(database, KeySchema.NameIndexTable, (_, _, _) => false);
+        using IKvView view = database.View();
+        NameIndex index = new MetadataReader(view).ByName;
+        foreach ((byte[] key, byte[] value) in index.Exists ? index.Entries() : [])
+            database.Write(new KvBatch().Put(key, value), sync: false);
+    }
+
+    private static void RecountUsers(IOrderedKv database)
+    {
+        using IKvView view = database.View();
+        var rows = new MetadataReader(view);
+        if (rows.Cluster()?.FeatureLevel is not >= Feature.StoreLimits)
+            return;
+        var counters = new Counters(rows.Counters()) { Users = StoreLimits.CountUsers(rows) };
+        database.Write(new KvBatch().Put(KeySchema.Counters, counters.ToByteArray()), sync: false);
     }
 
     // Deleting and undeleting a bucket moves its row to another name, so outdated rows may have its id too.

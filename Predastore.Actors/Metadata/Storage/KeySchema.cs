@@ -22,6 +22,11 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 11 bucket 8                                       bucket by id     -> name, UTF-8
 /// 12 bucket 8                                       bucket usage     -> UsageRow
 /// 13 account                                        account usage    -> UsageRow
+/// 14 01 owner, 00, name                             bucket by owner  -> the key of the bucket (see NameIndex)
+/// 14 02 target bucket, 00, name                     bucket by target -> the same
+/// 14 03 00 name                                     bucket with events -> the same
+/// 14 04 bucket name, 00, link 8                     link by bucket   -> the key of the link
+/// 14 05 target bucket, 00, link 8                   link by target   -> the same
 /// 20 bucket 8, key*, position 12 inverted           version          -> VersionRow (newest of a key first)
 /// 20 bucket 8, key*, 12 times FF                    sole version     -> VersionRow (see VersionRows)
 /// 21 bucket 8, key*                                 null version     -> position 12
@@ -109,6 +114,7 @@ public static partial class KeySchema
     internal const byte MetaTable = 0x00;
     internal const byte BucketTable = 0x10;
     internal const byte BucketIdTable = 0x11;
+    internal const byte NameIndexTable = 0x14;
     internal const byte VersionTable = 0x20;
     internal const byte NullVersionTable = 0x21;
     internal const byte UploadTable = 0x22;

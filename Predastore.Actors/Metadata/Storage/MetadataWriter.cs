@@ -114,14 +114,27 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutBucket(BucketRow row)
     {
+        IndexBucket(row.Name, row);
         Put(KeySchema.Bucket(row.Name), row);
         PutRaw(KeySchema.BucketById(row.Id), System.Text.Encoding.UTF8.GetBytes(row.Name));
     }
 
     public void DeleteBucket(BucketRow row)
     {
+        IndexBucket(row.Name, null);
         Delete(KeySchema.Bucket(row.Name));
         Delete(KeySchema.BucketById(row.Id));
+    }
+
+    private void IndexBucket(string name, BucketRow? row)
+    {
+        if (SharedCluster?.FeatureLevel is not >= Feature.NameIndex)
+            return;
+        byte[][] before = [.. NameIndex.KeysOf(Bucket(name))], after = [.. NameIndex.KeysOf(row)];
+        foreach (byte[] key in before.Except(after, ByteOrder.Instance))
+            Delete(key);
+        foreach (byte[] key in after.Except(before, ByteOrder.Instance))
+            PutRaw(key, KeySchema.Bucket(name));
     }
 
     /// <param name="row">A new or changed version.</param>
@@ -171,10 +184,18 @@ internal sealed partial class MetadataWriter : MetadataReader
         IndexStream(row.Id, !row.IsQuiet);
     }
 
-    public void DeleteStream(ulong id)
+    public void DeleteStream(ReplicationStreamRow row)
     {
-        Delete(KeySchema.Stream(id));
-        IndexStream(id, isBusy: false);
+        Delete(KeySchema.Stream(row.Id));
+        IndexStream(row.Id, isBusy: false);
+        IndexNames(row, exists: false);
+    }
+
+    /// <summary>Call it when a stream is first stored, and when it is deleted.</summary>
+    public void IndexNames(ReplicationStreamRow row, bool exists)
+    {
+        foreach (byte[] key in FeatureLevel >= Feature.NameIndex ? NameIndex.KeysOf(row) : [])
+            Set(key, exists ? KeySchema.Stream(row.Id) : null);
     }
 
     public void IndexStream(ulong id, bool isBusy)

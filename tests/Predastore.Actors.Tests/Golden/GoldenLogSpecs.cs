@@ -15,10 +15,12 @@ public sealed class GoldenLogSpecs
     /// <summary>Field numbers of the commands that the first release knew.</summary>
     private static readonly int[] FirstCommands = [10, 11, 12, 13, 14, 20, 21, 22, 30, 31, 32, 40, 41, 42, 50, 51, 52, 53, 60, 61, 62, 64, 65, 66];
 
-    private static string Folder => Path.Combine(AppContext.BaseDirectory, "golden");
+    internal static string Folder => Path.Combine(AppContext.BaseDirectory, "golden");
 
-    public static TheoryData<string> Logs => [.. Directory.EnumerateFiles(Folder, "*.log.gz", SearchOption.AllDirectories)
-        .Select(file => Path.GetRelativePath(Folder, file)).Order(StringComparer.Ordinal)];
+    internal static IEnumerable<string> Names => Directory.EnumerateFiles(Folder, "*.log.gz", SearchOption.AllDirectories)
+        .Select(file => Path.GetRelativePath(Folder, file)).Order(StringComparer.Ordinal);
+
+    public static TheoryData<string> Logs => [.. Names];
 
     [Theory]
     [MemberData(nameof(Logs))]

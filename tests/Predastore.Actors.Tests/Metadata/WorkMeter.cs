@@ -1,4 +1,7 @@
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Metadata.Apply;
+using Predastore.Actors.Metadata.Queries;
+using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
 using Predastore.Testing.Disk;
 
@@ -32,6 +35,18 @@ internal sealed class WorkMeter : IOrderedKv
     }
 
     public Work Ask(Query query) => Measure(() => _store.Answer(query));
+
+    /// <summary>What a query reads of other rows.</summary>
+    public Work Ask(Query query, IKvView rows) => Measure(() => new MetadataQueries(new CountingView(this, rows)).Answer(query));
+
+    /// <summary>What a command would read and write of other rows, which stay as they are.</summary>
+    public (Work Work, ResultCode Code) Try(Command command, ulong index, IKvView rows)
+    {
+        var writer = new MetadataWriter(new CountingView(this, rows));
+        ResultCode code = default;
+        Work work = Measure(() => code = CommandApplier.Apply(writer, command, index, FeatureLevels.Max).Code);
+        return (work with { Bytes = work.Bytes + writer.WrittenBytes }, code);
+    }
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Count(key, _database.Get(key));
 

@@ -1,3 +1,4 @@
+using Amazon.S3;
 using Amazon.S3.Model;
 using Predastore.Actors.Metadata;
 using Predastore.Actors.Metadata.Queries;
@@ -27,6 +28,22 @@ public sealed class BoundedWorkSpecs : DoorSpecs
 
         QueryResult cluster = await _door.Store.QueryAsync(new Query { GetCluster = new() }, default);
         Assert.Equal((isEmpty, isEmpty ? 0ul : 1300), (refusal is null, cluster.Counters.OpenUploads));
+    }
+
+    [Fact]
+    [Trait("Tier", "Full")]
+    public async Task Bucket_beyond_the_limit_should_be_refused_until_another_is_deleted()
+    {
+        await _s3.PutBucketAsync(Name);
+        for (int number = 1; number < 100_000; number++)
+            await RunAsync(new() { CreateBucket = new() { Name = $"other-{number}", Owner = "other" } });
+
+        AmazonS3Exception refusal = await Assert.ThrowsAsync<AmazonS3Exception>(() => _s3.PutBucketAsync("next"));
+        await _s3.DeleteBucketAsync(Name);
+        await _s3.PutBucketAsync("next");
+
+        Assert.Equal(("TooManyBuckets", 400), (refusal.ErrorCode, (int)refusal.StatusCode));
+        Assert.Equal("next", Assert.Single((await _s3.ListBucketsAsync()).Buckets).BucketName);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.Time.Testing;
 using Predastore.Shards.Disk;
@@ -53,6 +54,20 @@ public sealed partial class RocksUpkeepSpecs : IDisposable
         Assert.NotNull(_kv.Get(Key(9_999)));
         Assert.NotNull(_kv.Get(Key(50_000)));
         Assert.Null(_kv.Get(Key(10_000)));
+    }
+
+    [Theory]
+    [InlineData(50, Rows + 40_000)]
+    [InlineData(100, 20_000)]
+    public async Task Run_of_deletions_should_be_compacted_early_once_it_has_slowed_the_cursors(int lostMs, int rows)
+    {
+        Fill(flush: true);
+        Delete(row => row is >= 10_000 and < 50_000);
+        _kv.NoteSlowMove(Key(50_000), Stopwatch.Frequency * lostMs / 1000);
+
+        _time.Advance(RocksUpkeep.UrgentPause);
+        await _kv.Upkeep.WaitAsync(Patience);
+        Assert.Equal(rows, StoredRows);
     }
 
     [Fact]

@@ -109,6 +109,8 @@ internal abstract class TwoClusters : IDisposable
     protected void Check(Applied applied)
     {
         OwnWrites.Check(applied);
+        if (applied.Command is { ChangeSite: not null } or { UpdateBucket: not null } or { DeleteBucket: not null })
+            IndexChecker.Run(applied.Cluster.Rows);
         _rejoins += applied is { Command.ChangeSite.Rejoined: not null, Result.Code: ResultCode.ResultOk } ? 1 : 0;
         bool isAlarm = applied.Command.MarkRollback is not null
             || applied.Command.ChangeHistory?.Confirm is { TargetBehindMs: not 0 };

@@ -13,6 +13,7 @@ internal sealed class ReferenceChecker(MetadataReader rows)
 
     public void Run()
     {
+        IndexChecker.Run(rows);
         List<VersionRow> live = All(KeySchema.VersionTable, VersionRow.Parser);
         List<PastRow> history = All(KeySchema.PastTable, PastRow.Parser);
         CheckData([.. live, .. history.Select(row => row.Version)]);

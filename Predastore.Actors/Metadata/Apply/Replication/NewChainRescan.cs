@@ -20,8 +20,11 @@ internal static class NewChainRescan
     /// <summary>A remote has got another key.</summary>
     public static void AfterNewKey(MetadataReader rows, StreamCache streams, string remote)
     {
-        foreach (ReplicationStreamRow stream in rows.Streams().Where(one => one.Remote == remote && ReliesOnChain(rows, one)))
-            streams.Get(stream.Id).RestartScan();
+        foreach (ReplicationStreamRow stream in rows.ByName.StreamsOfRules())
+        {
+            if (stream.Remote == remote && ReliesOnChain(rows, stream))
+                streams.Get(stream.Id).RestartScan();
+        }
     }
 
     // A third-party S3 target has no chain, and might store each version a second time.

@@ -36,6 +36,6 @@ internal static class PublicAclRescan
         || (command.ChangeIdentities is { } change && (change.Puts.Any(row => row.Kind == IdentityType.IdentitySettings)
             || change.Deletes.Any(name => name.Kind == IdentityType.IdentitySettings)));
 
-    private static IEnumerable<BucketRow> ReplicatedBuckets(MetadataWriter rows) => rows.Streams()
-        .Where(stream => !stream.Site).Select(stream => stream.BucketId).Distinct().Select(rows.Bucket).OfType<BucketRow>();
+    private static IEnumerable<BucketRow> ReplicatedBuckets(MetadataWriter rows)
+        => rows.ByName.StreamsOfRules().Select(stream => stream.BucketId).Distinct().Select(rows.Bucket).OfType<BucketRow>();
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Actors.Metadata.Apply.RowRules;
 
@@ -49,9 +48,7 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
 
         foreach (IdentityRow row in settings.Where(setting => !setting.Gone).Select(setting => setting.Identity))
         {
-            row.Changed = context.Index;
-            _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
-            _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
+            context.Identities.Put(row);
             MarkAccountChanged(row.Account);
         }
 
