@@ -59,7 +59,8 @@ internal sealed class VersionWriter(IObjectStore store, KeyCache keys, RestoreHe
             ChecksumType = head.ChecksumType,
         };
         var create = new CreateUpload { Bucket = bucket.Name, BucketId = bucket.Id, Upload = upload };
-        CommandResult result = await store.ExecuteAsync(new Command { CreateUpload = create }, Cancel).ConfigureAwait(false);
+        CommandResult result = await store.ExecuteUnlimitedAsync(new Command { CreateUpload = create }, Cancel)
+            .ConfigureAwait(false);
         if (result.Code != ResultCode.ResultOk)
             return result;
         (ByteString id, bool isDone) = (result.UploadId, false);

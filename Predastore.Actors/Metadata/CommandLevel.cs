@@ -16,7 +16,8 @@ public static class CommandLevel
     public static uint Of(Command command, IReadOnlyDictionary<string, uint>? settings = null)
         => Highest(
             From(Feature.Audit, command.Audit is not null), From(Feature.Fencing, command.Fence is not null),
-            From(Feature.AuthorizedCommands, command.AuthorizedAt != 0), OfOperation(command, settings));
+            From(Feature.AuthorizedCommands, command.AuthorizedAt != 0), From(Feature.StoreLimits, command.Unlimited),
+            OfOperation(command, settings));
 
     /// <summary>The level from which gateways enforce the status of an identity.</summary>
     internal static uint OfStatus(IdentityRow? row) => Highest(

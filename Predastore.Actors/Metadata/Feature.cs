@@ -458,7 +458,7 @@ public static class Feature
     /// <summary>The command that deletes a bucket ends only a limited number of open uploads.</summary>
     public const uint BoundedBucketDeletion = 7;
 
-    /// <summary>An index finds buckets and replication streams by their owner, bucket or target.</summary>
+    /// <summary>An index finds buckets and replication streams by the names in them, and the migrations that run.</summary>
     public const uint NameIndex = 7;
 
     /// <summary>Users are counted, and there are limits for buckets, users and open uploads.</summary>

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 
 namespace Predastore.Actors.Sites;
 
@@ -83,7 +84,7 @@ public sealed partial class SiteReceiver
             Region = view.Result.Cluster.Region,
             ObjectLock = formerBucket.ObjectLock,
         };
-        CommandResult created = await context.Store.ExecuteAsync(new Command { CreateBucket = create }, cancel)
+        CommandResult created = await context.Store.ExecuteUnlimitedAsync(new Command { CreateBucket = create }, cancel)
             .ConfigureAwait(false);
         if (created.Code is not (ResultCode.ResultOk or ResultCode.ResultBucketOwnedByYou))
             throw new SiteException($"The primary cannot create the bucket {name}: {created.Code} {created.Message}");

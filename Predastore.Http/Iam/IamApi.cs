@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Predastore.Actors.Metadata;
+using Predastore.Actors.Objects;
 using Predastore.Http.Identity;
 using Predastore.Http.Requests;
 
@@ -151,7 +152,10 @@ internal sealed class IamApi(Gate gate)
             await revocation.BeginAsync(call);
 
         // The guard has completed the rows, and the audit row describes them as they are now.
-        CommandResult result = await call.Gate.Store.ExecuteAsync(new Command { ChangeIdentities = call.Change }, call.Cancel);
+        var command = new Command { ChangeIdentities = call.Change };
+        CommandResult result = call.IsImport
+            ? await call.Gate.Store.ExecuteUnlimitedAsync(command, call.Cancel)
+            : await call.Gate.Store.ExecuteAsync(command, call.Cancel);
         switch (result.Code)
         {
             case ResultCode.ResultOk:
@@ -161,7 +165,7 @@ internal sealed class IamApi(Gate gate)
             case ResultCode.ResultTaken:
                 throw IamError.Exists(result.Message);
             case ResultCode.ResultQuotaExceeded:
-                throw IamError.Limit(result.Message);
+                throw new IamError(IamError.LimitExceeded, 409, result.Message) { IsStoreLimit = true };
             default:
                 throw StoreResults.ErrorOf(result.Code, result.Message);
         }

@@ -59,6 +59,9 @@ internal sealed class IamCall(Gate gate, IamCaller caller, string action, IReadO
     /// <summary>True if the account changed between two reads.</summary>
     public bool IsTorn { get; private set; }
 
+    /// <summary>True if the limit of users does not apply: the revocations of the source would fail with the call.</summary>
+    public bool IsImport { get; set; }
+
     /// <summary>The revision of the account that the call has read; null if it has read nothing.</summary>
     public ulong? ReadAt => _readAt;
 

@@ -45,7 +45,7 @@ internal sealed class LdapSignIn(Gate gate)
                 writer, Action, new Dictionary<string, string>(), async call => [await RecordAsync(call, entry)], cancel);
             return result[0] as IdentityRow ?? throw (IamError)result[0]!;
         }
-        catch (IamError error) when (error.Code == IamError.LimitExceeded)
+        catch (IamError error) when (error is { Code: IamError.LimitExceeded, IsStoreLimit: false })
         {
             throw IamError.Limit($"{DirectoryRows.TooManyGroups}.");
         }

@@ -13,6 +13,9 @@ public sealed class IamError(string code, int status, string message) : Exceptio
 
     public const string LimitExceeded = "LimitExceeded";
 
+    /// <summary>True if the store has too many users, and the request itself is not too large.</summary>
+    public bool IsStoreLimit { get; init; }
+
     public string Code { get; } = code;
 
     public int Status { get; } = status;

@@ -5,7 +5,7 @@ namespace Predastore.Actors.Metadata.Apply;
 
 /// <summary>
 /// How many buckets, users and open uploads a client may create. Invariant: a limit refuses only what would add to the count.
-/// So a store that has more keeps working, and so do restores and replication, which may bring the only copy.
+/// So a store that has more keeps working. What may bring the only copy of something sets <see cref="Command.Unlimited"/>.
 /// </summary>
 internal static class StoreLimits
 {
@@ -28,6 +28,6 @@ internal static class StoreLimits
         "open multipart uploads. Complete or abort some first.");
 
     private static CommandResult? Refusal(ApplyContext context, long count, int max, string holder, string what)
-        => count <= max || !context.HasFeature(Feature.StoreLimits) ? null : CommandResults.Refuse(
+        => count <= max || context.Command.Unlimited || !context.HasFeature(Feature.StoreLimits) ? null : CommandResults.Refuse(
             ResultCode.ResultQuotaExceeded, string.Create(CultureInfo.InvariantCulture, $"{holder} has at most {max:N0} {what}"));
 }

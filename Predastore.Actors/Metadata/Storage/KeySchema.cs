@@ -27,6 +27,8 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 14 03 00 name                                     bucket with events -> the same
 /// 14 04 bucket name, 00, link 8                     link by bucket   -> the key of the link
 /// 14 05 target bucket, 00, link 8                   link by target   -> the same
+/// 14 06 remote, 00, link 8                          link by remote   -> the same
+/// 14 07 00 bucket 8                                 running move     -> the key of the move
 /// 20 bucket 8, key*, position 12 inverted           version          -> VersionRow (newest of a key first)
 /// 20 bucket 8, key*, 12 times FF                    sole version     -> VersionRow (see VersionRows)
 /// 21 bucket 8, key*                                 null version     -> position 12

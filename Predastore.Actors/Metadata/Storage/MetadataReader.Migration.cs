@@ -18,9 +18,6 @@ public partial class MetadataReader
     /// <summary>The last migration of a bucket.</summary>
     public MigrationRow? Migration(ulong bucketId) => Row(KeySchema.Migration(bucketId), MigrationRow.Parser);
 
-    /// <summary>The migrations of all buckets.</summary>
-    public List<MigrationRow> Migrations() => Rows([KeySchema.MigrationTable], MigrationRow.Parser);
-
     /// <summary>The newest version of a key that came from the source of a migration.</summary>
     internal VersionRow? NewestImported(ulong bucketId, string key)
     {

@@ -30,7 +30,7 @@ public partial class MetadataReader
 
     /// <summary>True if the cluster has nothing that the settings of a primary would destroy.</summary>
     internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0, Rewind: null or { Rows: 0 } }
-        && Migrations().TrueForAll(row => row.Move.Phase >= MigrationPhase.Sweeping)
+        && !ByName.RunningMigrations().Any()
         && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
             || row.Key[1] == (byte)IdentityType.IdentityImportRecord
             || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));
@@ -50,7 +50,7 @@ public partial class MetadataReader
     {
         var sum = new SiteProgress
         {
-            Moving = Migrations().Count(row => row.Move.Phase < MigrationPhase.Sweeping),
+            Moving = ByName.RunningMigrations().Count(),
             Uploads = (long)Counters().OpenUploads,
 
             // Some buckets may not have their streams yet.

@@ -205,6 +205,14 @@ internal sealed partial class MetadataWriter : MetadataReader
             Set(key, isBusy ? [] : null);
     }
 
+    public void PutMigration(MigrationRow row)
+    {
+        (byte[] key, byte[] entry) = (KeySchema.Migration(row.BucketId), NameIndex.KeyOf(row));
+        Put(key, row);
+        if (FeatureLevel >= Feature.NameIndex && View.Get(entry) is null == NameIndex.IsRunning(row))
+            Set(entry, NameIndex.IsRunning(row) ? key : null);
+    }
+
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);
 
     public void PutOutbox(OutboxRow row)

@@ -70,7 +70,7 @@ internal sealed partial class BucketFeature(NodeContext context, NodeFeature[] a
                 create.Documents.Add(BucketRules.PolicyDocument, ByteString.CopyFromUtf8(policy));
             try
             {
-                if (await _store.ExecuteAsync(
+                if (await _store.ExecuteUnlimitedAsync(
                     new Command { CreateBucket = create }, round.Cancel) is { Code: ResultCode.ResultReadOnly })
                     LogLeftOut(context.Log, bucket.Name);
             }

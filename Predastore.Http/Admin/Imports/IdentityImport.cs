@@ -43,6 +43,7 @@ internal sealed class IdentityImport(
 
         async Task<object?[]> Attempt(IamCall call)
         {
+            call.IsImport = true;
             call.Require($"{items.Count} entries, {items[0].Name} to {items[^1].Name}");
             results = await new ImportAttempt(call, dryRun, replace, restoresRemoved, ldap, origin).RunAsync(items);
             return call.Change?.CalculateSize() > ChangeBytesMax ? throw new TooLargeException() : [];

@@ -16,24 +16,22 @@ internal static class Ballast
 
     private const ulong FirstId = 1ul << 50;
 
-    private static readonly Lazy<IOrderedKv> Database = new(Build);
-
-    /// <summary>The rows of a store on top of the ballast, at the newest feature level.</summary>
-    public static IKvView Under(MetadataStore store)
+    /// <summary>The rows of a store, as they are to be put beside the ballast.</summary>
+    public static KvBatch RowsOf(MetadataStore store, uint level)
     {
-        using IKvView own = store.View();
-        using IKvCursor cursor = own.Cursor();
-        var both = new KvOverlay(Database.Value.View());
+        using IKvView view = store.View();
+        using IKvCursor cursor = view.Cursor();
+        var (batch, rows) = (new KvBatch(), new MetadataReader(view));
         for (cursor.Seek([]); cursor.Valid; cursor.Next())
-            both.Set(cursor.Key.ToArray(), cursor.Value.ToArray());
-        var rows = new MetadataReader(own);
-        both.Set(KeySchema.Cluster, new ClusterRow(rows.Cluster()!) { FeatureLevel = FeatureLevels.Max }.ToByteArray());
-        foreach ((byte[] key, byte[] value) in rows.ByName.Entries())
-            both.Set(key, value);
-        return both;
+            batch.Put(cursor.Key.ToArray(), cursor.Value.ToArray());
+        if (rows.Cluster() is { } cluster)
+            batch.Put(KeySchema.Cluster, new ClusterRow(cluster) { FeatureLevel = level }.ToByteArray());
+        if (rows.Counters() is { Origin: 0 } counters)
+            batch.Put(KeySchema.Counters, new Counters(counters) { Origin = 1 }.ToByteArray());
+        return rows.ByName.Entries().Aggregate(batch, (all, row) => all.Put(row.Key, row.Value));
     }
 
-    private static IOrderedKv Build()
+    public static IOrderedKv Create()
     {
         var batch = new KvBatch();
         for (ulong id = FirstId; id <= FirstId + WorkMeter.RowsMax; id++)

@@ -35,6 +35,7 @@ public sealed class StoreLimitSpecs : IDisposable
                 Run(new() { CreateUpload = new() { Bucket = bucket.Name, Upload = new() { Key = name } } }),
             ]),
             Run(PutUser("first", rows)),
+            Run(new() { CreateBucket = new() { Name = "recovered", Owner = "me" }, Unlimited = true }),
         ];
 
         string[] refusals =
@@ -43,11 +44,12 @@ public sealed class StoreLimitSpecs : IDisposable
             "A store has at most 1,000,000 users. Remove some first.",
             "A bucket has at most 1,000,000 open multipart uploads. Complete or abort some first.",
         ];
-        Assert.Equal(["", "", "", .. refusals.Select(text => level < Feature.StoreLimits ? "" : text), ""], messages);
+        Assert.Equal(["", "", "", .. refusals.Select(text => level < Feature.StoreLimits ? "" : text), "", ""], messages);
 
         string Run(Command command) => CommandApplier.Apply(rows, command, ++index, FeatureLevels.Max).Message;
     }
 
+    /// <summary>With <c>GOLDEN_LOGS</c> it writes a golden log.</summary>
     [Fact]
     public void Count_of_users_should_include_those_from_before_the_upgrade()
     {
@@ -68,6 +70,9 @@ public sealed class StoreLimitSpecs : IDisposable
         });
 
         Assert.Equal(1ul, _bench.Counters().Users);
+        Change(rows => new(PutUser("imported", rows)) { Unlimited = true });
+        Assert.Equal(2ul, _bench.Counters().Users);
+        _bench.WriteGoldenLog("store-limits");
     }
 
     private static Command PutUser(string name, MetadataReader rows) => new()

@@ -176,7 +176,7 @@ public sealed class SiteRejoinSpecs : SitePairSpecs
     }
 
     // West is promoted during a network partition, and clients write at both sites.
-    private static async Task DivergeAsync(SitePair pair)
+    internal static async Task DivergeAsync(SitePair pair)
     {
         (TestSite east, TestSite west) = (pair.East, pair.West);
         east.Make("plain");

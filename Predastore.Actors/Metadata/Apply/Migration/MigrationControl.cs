@@ -22,6 +22,10 @@ internal sealed class MigrationControl(
         // Each start sets this flag.
         if (!bucket.HasAliases)
             return;
+
+        // A standby can drop a bucket whose migration has not ended.
+        if (rows.FeatureLevel >= Feature.NameIndex)
+            rows.Delete(NameIndex.KeyOf(new MigrationRow { BucketId = bucket.Id }));
         byte[] tables =
         [
             KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,

@@ -82,6 +82,6 @@ internal sealed class MigrationRecord(ApplyContext context)
     public void Flush()
     {
         if (_migration is not null)
-            context.Rows.Put(KeySchema.Migration(_migration.BucketId), _migration);
+            context.Rows.PutMigration(_migration);
     }
 }
