@@ -51,17 +51,30 @@ internal static class Ballast
         var link = new BucketLink { Id = id, Remote = "zz", Target = name, Site = true };
         Put(KeySchema.Bucket(name), new BucketRow
         {
-            Name = name, Id = id, Owner = Owner, Uid = position, Versioning = Versioning.Enabled, Links = { link },
+            Name = name,
+            Id = id,
+            Owner = Owner,
+            Uid = position,
+            Versioning = Versioning.Enabled,
+            Links = { link },
         });
         batch.Put(KeySchema.BucketById(id), Encoding.UTF8.GetBytes(name));
         Put(KeySchema.Stream(id), new ReplicationStreamRow
         {
-            Id = id, Bucket = name, BucketId = id, Owner = Owner, Remote = link.Remote, Target = name, Site = true,
+            Id = id,
+            Bucket = name,
+            BucketId = id,
+            Owner = Owner,
+            Remote = link.Remote,
+            Target = name,
+            Site = true,
         });
         Put(KeySchema.InboundStream(id, "zz", ""), new InboundStreamRow { Id = id, BucketId = id, KeyId = "zz" });
         Put(KeySchema.Migration(id), new MigrationRow
         {
-            Bucket = name, BucketId = id, Move = new() { Remote = "zz", Phase = MigrationPhase.Done },
+            Bucket = name,
+            BucketId = id,
+            Move = new() { Remote = "zz", Phase = MigrationPhase.Done },
         });
 
         var user = new IdentityRow { Kind = IdentityType.IdentityUser, Id = name, Account = Owner, Name = name, Folded = name };
