@@ -41,7 +41,7 @@ public sealed class PageSizeSpecs : BenchSpecs
     }
 
     [Fact]
-    public void Buckets_should_fit_one_page_only_without_their_documents()
+    public void Page_of_buckets_should_read_few_documents_even_if_it_leaves_them_out()
     {
         string[] names = [.. Enumerable.Range(10, 40).Select(number => $"bucket-{number}")];
         foreach (string name in names)
@@ -51,12 +51,13 @@ public sealed class PageSizeSpecs : BenchSpecs
         }
 
         QueryResult[] whole = Pages(new() { ListBuckets = new() });
-        QueryResult brief = Assert.Single(Pages(new() { ListBuckets = new() { Brief = true } }));
+        QueryResult[] brief = Pages(new() { ListBuckets = new() { Brief = true } });
 
         Assert.All(whole, page => Assert.InRange(page.CalculateSize(), 1, 13 << 18));
         Assert.Equal(names, whole.SelectMany(page => page.Buckets).Select(row => row.Name));
-        Assert.Equal(whole.SelectMany(page => page.Buckets).Select(Shown), brief.Buckets.Select(Shown));
-        Assert.InRange(brief.CalculateSize(), 1, names.Length * 100);
+        Assert.Equal(whole.SelectMany(page => page.Buckets).Select(Shown), brief.SelectMany(page => page.Buckets).Select(Shown));
+        Assert.All(brief, page => Assert.InRange(page.Buckets.Count, 1, 16));
+        Assert.InRange(brief.Sum(page => page.CalculateSize()), 1, names.Length * 100);
 
         static object Shown(BucketRow row) => (row.Name, row.Id, row.Owner, row.CreatedMs, row.Region);
     }

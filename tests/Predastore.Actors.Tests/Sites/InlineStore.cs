@@ -13,7 +13,12 @@ namespace Predastore.Actors.Tests.Sites;
 /// </summary>
 internal class InlineStore(Bench bench, TimeProvider time) : NoStore, IReplicationStore, IReplicationKeyring
 {
-    public override uint FeatureLevel { get; set; } = FeatureLevels.Max;
+    /// <summary>That of the state machine, unless a test sets it.</summary>
+    public override uint FeatureLevel
+    {
+        get => field != 0 ? field : bench.Ask(new Query { GetCluster = new() }).Cluster.FeatureLevel;
+        set;
+    }
 
     /// <summary>The one key of the keyring; null if it has none.</summary>
     public string? Keyring { get; set; } = "same";

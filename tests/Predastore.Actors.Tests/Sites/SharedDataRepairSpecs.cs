@@ -42,6 +42,8 @@ public sealed class SharedDataRepairSpecs
 
     private sealed class OneReplica(QueryResult rows) : InlineStore(null!, TimeProvider.System), IObjectReader
     {
+        public override uint FeatureLevel => FeatureLevels.Max;
+
         public bool WasReplaced { get; private set; }
 
         public QueryResult Version => rows;

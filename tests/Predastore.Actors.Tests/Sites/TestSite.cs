@@ -65,7 +65,8 @@ internal sealed class TestSite : IReplicationPeer, IDisposable
     public ReplicationKeyRow Key => Bench.Ask(new Query { ListLinkKeys = new ListLinkKeys() }).Links.Keys.Single();
 
     public string[] Buckets
-        => [.. Bench.Ask(new Query { ListBuckets = new ListBuckets { Brief = true } }).Buckets.Select(row => row.Name)];
+        => [.. new Query { ListBuckets = new() { Brief = true } }.Pages(Bench.Ask)
+            .SelectMany(page => page!.Buckets).Select(row => row.Name)];
 
     public CommandResult Must(Command command)
     {
