@@ -97,6 +97,8 @@ public sealed class VersionRepairSpecs : IDisposable
 
     private sealed class DamagedStore(Bench bench, TimeProvider time) : InlineStore(bench, time)
     {
+        public override uint FeatureLevel => FeatureLevels.Max;
+
         public byte[]? Written { get; private set; }
 
         public override Task<bool> IsReadableAsync(BucketRow bucket, DataRow data, CancellationToken cancel)
