@@ -14,6 +14,9 @@ public sealed class MirroredVoterSpecs(ITestOutputHelper output) : HostsSpecs
     {
         await StartAsync();
         await _hosts.SettledAsync(3, nodes: 3);
+        await _hosts.AdminAsync(3, "erasure", "set", "--data", "2", "--parity", "1", "--allow-reduced-redundancy");
+        await _hosts.StatusAsync(3, _ => !Mirrored().Any());
+        await _hosts.AdminAsync(3, "erasure", "set", "--data", "2", "--parity", "2");
         await _hosts.StatusAsync(3, status => status.Raft.DisksSpared == 2);
         Assert.Equal([1, 2], Mirrored());
         var load = LedgerLoad.Of(_hosts, output);
