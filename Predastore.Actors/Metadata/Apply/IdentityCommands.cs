@@ -18,9 +18,8 @@ internal readonly struct IdentityCommands(ApplyContext context)
         var identities = new IdentityTables(_rows.Now);
         if (identities.Changed(change.Account) != change.Expected)
             return Refuse(ResultCode.ResultConflict);
-        (IdentityType Kind, string Id)[] touched =
+        HashSet<(IdentityType Kind, string Id)> moving =
             [.. change.Deletes.Select(name => (name.Kind, name.Id)), .. change.Puts.Select(row => (row.Kind, row.Id))];
-        HashSet<(IdentityType, string)> moving = [.. touched];
         HashSet<(IdentityType, string)> names = [];
         foreach (IdentityRow row in change.Puts)
         {
@@ -31,20 +30,16 @@ internal readonly struct IdentityCommands(ApplyContext context)
                 return Refuse(ResultCode.ResultTaken, row.Name);
         }
 
-        int oldUsers = moving.Count(one => identities.Find(one.Item1, one.Item2) is { Kind: IdentityType.IdentityUser } old
-            && old.Account == change.Account);
-        int newUsers = change.Puts.Count(row => row.Kind == IdentityType.IdentityUser);
-        if (StoreLimits.AdmitUsers(context, newUsers - oldUsers) is { } tooMany)
+        IdentityRow[] replaced = [.. moving.Select(one => identities.Find(one.Kind, one.Id)).OfType<IdentityRow>()
+            .Where(old => old.Account == change.Account)];
+        if (StoreLimits.AdmitUsers(context, change.Puts.Count(IsUser) - replaced.Count(IsUser)) is { } tooMany)
             return tooMany;
         if (context.MasterKeys.AdmitSecrets(change.Puts.Select(row => row.Secret)) is { } retired)
             return retired;
 
         // Old rows go first: names may change hands within a command.
-        foreach ((IdentityType kind, string id) in touched)
-        {
-            if (identities.Find(kind, id) is { } old && old.Account == change.Account)
-                Delete(old);
-        }
+        foreach (IdentityRow old in replaced)
+            Delete(old);
 
         foreach (IdentityRow row in change.Puts)
         {
@@ -84,7 +79,9 @@ internal readonly struct IdentityCommands(ApplyContext context)
     /// <summary>Writes the audit row of any command.</summary>
     public void Record(AuditRow audit) => NoteChange(new IdentityTables(_rows.Now).Newest().Index, audit);
 
-    private bool IsCounted(IdentityRow row) => row.Kind == IdentityType.IdentityUser && context.HasFeature(Feature.StoreLimits);
+    private static bool IsUser(IdentityRow row) => row.Kind == IdentityType.IdentityUser;
+
+    private bool IsCounted(IdentityRow row) => IsUser(row) && context.HasFeature(Feature.StoreLimits);
 
     private void NoteChange(ulong identitiesChanged, AuditRow? audit)
     {

@@ -6,7 +6,8 @@ namespace Predastore.Actors.Metadata.Queries;
 
 /// <summary>
 /// Answers queries from one consistent view. Pure: what a query asks wrongly or in vain is a code in the result. Every answer is
-/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/>.
+/// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/>, except those that
+/// <see cref="NameIndex"/> replaces from its feature level on.
 /// </summary>
 /// <remarks>Pages of objects, uploads, buckets and identities also end at <see cref="RowMemory.PageBytesMax"/>.</remarks>
 /// <param name="view">What is read; the caller disposes it.</param>

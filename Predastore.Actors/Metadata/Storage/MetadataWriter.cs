@@ -207,7 +207,7 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutMigration(MigrationRow row)
     {
-        (byte[] key, byte[] entry) = (KeySchema.Migration(row.BucketId), NameIndex.KeyOf(row));
+        (byte[] key, byte[] entry) = (KeySchema.Migration(row.BucketId), NameIndex.KeyOfMigration(row.BucketId));
         Put(key, row);
         if (FeatureLevel >= Feature.NameIndex && View.Get(entry) is null == NameIndex.IsRunning(row))
             Set(entry, NameIndex.IsRunning(row) ? key : null);

@@ -45,7 +45,7 @@ internal readonly struct NameIndex(MetadataReader rows)
     }
 
     /// <summary>The key of the entry that a migration has while it needs its source.</summary>
-    public static byte[] KeyOf(MigrationRow migration) => KeyOf(Kind.RunningMigration, "", KeySchema.BytesOf(migration.BucketId));
+    public static byte[] KeyOfMigration(ulong bucketId) => KeyOf(Kind.RunningMigration, "", KeySchema.BytesOf(bucketId));
 
     public static bool IsRunning(MigrationRow migration) => migration.Move.Phase < MigrationPhase.Sweeping;
 
@@ -54,7 +54,8 @@ internal readonly struct NameIndex(MetadataReader rows)
         .SelectMany(row => KeysOf(BucketRow.Parser.ParseFrom(row.Value)), (row, key) => (key, row.Key))
         .Concat(rows.Walk([KeySchema.StreamTable])
             .SelectMany(row => KeysOf(ReplicationStreamRow.Parser.ParseFrom(row.Value)), (row, key) => (key, row.Key)))
-        .Concat(AllMigrations().Where(IsRunning).Select(row => (KeyOf(row), KeySchema.Migration(row.BucketId))));
+        .Concat(AllMigrations().Where(IsRunning).Select(row => row.BucketId)
+            .Select(id => (KeyOfMigration(id), KeySchema.Migration(id))));
 
     /// <summary>The stored rows of an owner's buckets whose names have a prefix, from a name on. The index must exist.</summary>
     public IEnumerable<byte[]> BucketsOf(string owner, byte[] prefix, byte[] from)

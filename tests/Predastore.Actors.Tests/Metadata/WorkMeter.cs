@@ -37,12 +37,12 @@ internal sealed class WorkMeter : IOrderedKv
     public Work Ask(Query query) => Measure(() => _store.Answer(query));
 
     /// <summary>What a query reads of other rows.</summary>
-    public Work Ask(Query query, IKvView rows) => Measure(() => new MetadataQueries(new CountingView(this, rows)).Answer(query));
+    public Work Ask(Query query, IKvView rows) => Measure(() => new MetadataQueries(new CountingView(rows, Count)).Answer(query));
 
     /// <summary>What a command would read and write of other rows, which stay as they are.</summary>
     public (Work Work, ResultCode Code) Try(Command command, ulong index, IKvView rows)
     {
-        var writer = new MetadataWriter(new CountingView(this, rows));
+        var writer = new MetadataWriter(new CountingView(rows, Count));
         ResultCode code = default;
         Work work = Measure(() => code = CommandApplier.Apply(writer, command, index, FeatureLevels.Max).Code);
         return (work with { Bytes = work.Bytes + writer.WrittenBytes }, code);
@@ -59,7 +59,7 @@ internal sealed class WorkMeter : IOrderedKv
 
     public void Flush() => _database.Flush();
 
-    public IKvView View() => new CountingView(this, _database.View());
+    public IKvView View() => new CountingView(_database.View(), Count);
 
     public void Dispose() => _database.Dispose();
 
@@ -72,61 +72,14 @@ internal sealed class WorkMeter : IOrderedKv
 
     private byte[]? Count(ReadOnlySpan<byte> key, byte[]? value)
     {
-        (_rows, _bytes) = (_rows + 1, _bytes + key.Length + (value?.Length ?? 0));
+        Count(key.Length + (value?.Length ?? 0));
         return value;
     }
+
+    private void Count(int bytes) => (_rows, _bytes) = (_rows + 1, _bytes + bytes);
 
     internal readonly record struct Work(long Rows, long Bytes)
     {
         public bool IsBounded => Rows <= RowsMax && Bytes <= BytesMax;
-    }
-
-    private sealed class CountingView(WorkMeter meter, IKvView view) : IKvView
-    {
-        public byte[]? Get(ReadOnlySpan<byte> key) => meter.Count(key, view.Get(key));
-
-        public IKvCursor Cursor() => new CountingCursor(meter, view.Cursor());
-
-        public IKvCursor CursorBefore(byte[] end) => new CountingCursor(meter, view.CursorBefore(end));
-
-        public void Dispose() => view.Dispose();
-    }
-
-    private sealed class CountingCursor(WorkMeter meter, IKvCursor cursor) : IKvCursor
-    {
-        public bool Valid => cursor.Valid;
-
-        public ReadOnlySpan<byte> Key => cursor.Key;
-
-        public ReadOnlySpan<byte> Value => cursor.Value;
-
-        public void Seek(ReadOnlySpan<byte> key)
-        {
-            cursor.Seek(key);
-            Count();
-        }
-
-        public void SeekForPrev(ReadOnlySpan<byte> key)
-        {
-            cursor.SeekForPrev(key);
-            Count();
-        }
-
-        public void Next()
-        {
-            cursor.Next();
-            Count();
-        }
-
-        public void Prev()
-        {
-            cursor.Prev();
-            Count();
-        }
-
-        public void Dispose() => cursor.Dispose();
-
-        private void Count()
-            => (meter._rows, meter._bytes) = (meter._rows + 1, meter._bytes + (Valid ? Key.Length + Value.Length : 0));
     }
 }

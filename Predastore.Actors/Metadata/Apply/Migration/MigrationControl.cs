@@ -25,7 +25,7 @@ internal sealed class MigrationControl(
 
         // A standby can drop a bucket whose migration has not ended.
         if (rows.FeatureLevel >= Feature.NameIndex)
-            rows.Delete(NameIndex.KeyOf(new MigrationRow { BucketId = bucket.Id }));
+            rows.Delete(NameIndex.KeyOfMigration(bucket.Id));
         byte[] tables =
         [
             KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,
