@@ -5,8 +5,8 @@ using Predastore.Actors.Metadata;
 namespace Predastore.Actors.Maintenance;
 
 /// <summary>
-/// Jobs that count the rows that are older than a counter. The leader only asks for each step. Every replica counts for itself
-/// when it applies the step, so all get the same figures, whatever clients write meanwhile. The counters keep the cursor.
+/// Jobs that count or change all rows of a table. The leader only asks for each step. Every replica does the work itself when it
+/// applies the step, so all get the same rows, whatever clients write meanwhile. The metadata keeps the cursor.
 /// </summary>
 public static class RowCounts
 {
@@ -32,6 +32,10 @@ public static class RowCounts
                 ? new Command { CountShapes = new CountShapes { Limit = ShapeRows } }
                 : null;
     }
+
+    /// <summary>Resumes what commands have left for later ones, such as the index after an upgrade.</summary>
+    public static Job OfTasks(ILeaderRows rows) => JobOf(rows, "changes of all buckets", TimeSpan.FromSeconds(1), (_, _)
+        => rows.Ask(new Query { GetSite = new GetSite() }) is { Site.Row.Tasks.Count: > 0 } ? Command.ResumeTasks() : null);
 
     // nextStep returns null while there is nothing to count.
     private static Job JobOf(ILeaderRows rows, string name, TimeSpan pause, Func<QueryResult, JobRound, Command?> nextStep)

@@ -24,4 +24,7 @@ public sealed partial class Command
         (FeatureLevel, TimeMs) = (CommandLevel.Of(this), time.GetUtcNow().ToUnixTimeMilliseconds());
         return this;
     }
+
+    /// <summary>Does the next part of the work that earlier commands have left. Its result has the site's row.</summary>
+    public static Command ResumeTasks() => new() { ChangeSite = new ChangeSite { Resume = true } };
 }

@@ -153,7 +153,7 @@ public static class CommandLevel
     [
         change.HasResign ? Feature.RollbackDetection : Feature.Sites,
         From(Feature.Administrators, change.HasPeerLevel),
-        From(Feature.SiteTasks, change.HasResume),
+        From(Feature.StoreTasks, change.HasResume),
         From(Feature.SafeRejoin, change is { StandbySeenMs: not 0 } or { Settle: { HasChanges: true } or { Kept.Count: > 0 } }),
         From(Feature.MinioOriginals, change.Piece?.Page?.Items.Any(setting => setting.Identity?.Minio is not null) == true),
         .. (change.Piece?.Page?.Items ?? []).Select(setting => OfStatus(setting.Identity)),

@@ -446,21 +446,18 @@ public static class Feature
     /// <summary>A page of a listing may end inside a common prefix whose keys are deleted.</summary>
     public const uint OpenGroupMarkers = 7;
 
-    /// <summary>An index lists the replication streams that have work or something to report.</summary>
-    public const uint BusyStreams = 7;
-
     /// <summary>The metadata records the keys for which a request may still reach a third-party S3 target.</summary>
     public const uint WatchedKeys = 7;
 
-    /// <summary>A site works through all buckets in several commands, when its role changes or it gets all settings.</summary>
-    public const uint SiteTasks = 7;
+    /// <summary>What visits all buckets or streams takes several commands, such as a change of the role of a site.</summary>
+    public const uint StoreTasks = 7;
 
     /// <summary>The command that deletes a bucket ends only a limited number of open uploads.</summary>
     public const uint BoundedBucketDeletion = 7;
 
-    /// <summary>An index finds buckets and replication streams by the names in them, and the migrations that run.</summary>
-    public const uint NameIndex = 7;
+    /// <summary>An index finds and counts buckets, users, replication streams, migrations and rewind states.</summary>
+    public const uint RowIndex = 7;
 
-    /// <summary>Users are counted, and there are limits for buckets, users and open uploads.</summary>
+    /// <summary>There are limits for buckets, users, open uploads and the versions of a key.</summary>
     public const uint StoreLimits = 7;
 }

@@ -25,6 +25,9 @@ public sealed partial class RewindCounters
     }
 }
 
+/// <summary>The positions in the <see cref="Sums"/> of the buckets that have a window. They are stored.</summary>
+internal enum RewindSum { Buckets, DeletedBuckets, SuspendedBuckets, LockedRows, LockedBytes }
+
 /// <content>The states of a bucket's history.</content>
 public sealed partial class RewindRow
 {
@@ -42,6 +45,17 @@ public sealed partial class RewindRow
     internal bool IsOn => Setting.KeepSeconds > 0;
 
     internal bool IsRecording => IsOn && !IsMigrating;
+
+    /// <summary>Until when the window has lost history to an eviction; 0 if it never had.</summary>
+    internal long EvictedUntilMs => EvictedMs > 0 ? EvictedMs + (Setting.KeepSeconds * TimeSpan.MillisecondsPerSecond) : 0;
+
+    /// <summary>Until when the status has to look at this bucket by itself.</summary>
+    internal long NoticeUntilMs => Pending is null ? EvictedUntilMs : long.MaxValue;
+
+    /// <summary>What a bucket that has a window adds to the sums, by <see cref="RewindSum"/>.</summary>
+    internal Sums ToSums() => new Sums().AddAt(
+        0, Deleted is null ? 1 : 0, Deleted is null ? 0 : 1, IsMigrating && Deleted is null ? 1 : 0,
+        Setting.Locked ? Rows : 0, Setting.Locked ? Bytes : 0);
 
     internal static long WeightOf(long bytes, long rows) => bytes + (rows * MetadataBytesPerRow);
 

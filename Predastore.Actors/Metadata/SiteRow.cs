@@ -9,6 +9,16 @@ public sealed partial class SiteRow
     /// <summary>True if clients may write.</summary>
     public bool TakesWrites => !AwaitsTasks && Role is SiteRole.SiteNone or SiteRole.SitePrimary;
 
+    /// <summary>True while tasks are left before which the site takes no step, sends no settings and has no recovery point.</summary>
+    public bool IsBusy => Tasks.Any(task => task.Kind < StoreTaskKind.Index);
+
+    /// <summary>True while some buckets may lack the new rewind default.</summary>
+    public bool IsSpreadingRewindDefault
+        => Tasks.Any(task => task.Kind is StoreTaskKind.InheritRewind or StoreTaskKind.InheritRewindDespiteLock);
+
+    /// <summary>True after a rollback, until all streams are paused. They count as paused meanwhile.</summary>
+    internal bool IsPausingAllStreams => Tasks.Any(task => task.Kind == StoreTaskKind.PauseAllStreams);
+
     /// <summary>True for the site that sends.</summary>
     public bool Leads => Role is SiteRole.SitePrimary or SiteRole.SiteDraining;
 

@@ -10,7 +10,8 @@ namespace Predastore.Actors.Rewind;
 public sealed class RewindTotals(long nowMs)
 {
     private readonly List<RewindRow> _pending = [];
-    private ListRewind? _next = new();
+    private ListRewind? _next = new() { SummaryAtMs = nowMs };
+    private Sums _sums = new();
 
     /// <summary>Null once all buckets are counted.</summary>
     public Query? Next => _next is null ? null : new Query { Rewind = new QueryRewind { Buckets = _next } };
@@ -19,19 +20,19 @@ public sealed class RewindTotals(long nowMs)
     public RewindCounters Counters { get; private set; } = new();
 
     /// <summary>Existing buckets that have a window.</summary>
-    public int Buckets { get; private set; }
+    public int Buckets => (int)Sum(RewindSum.Buckets);
 
     /// <summary>Those of them that record no history, because they are being imported or migrated.</summary>
-    public int SuspendedBuckets { get; private set; }
+    public int SuspendedBuckets => (int)Sum(RewindSum.SuspendedBuckets);
 
     /// <summary>Deleted buckets that can be restored.</summary>
-    public int DeletedBuckets { get; private set; }
+    public int DeletedBuckets => (int)Sum(RewindSum.DeletedBuckets);
 
     /// <summary>History rows that cannot be evicted.</summary>
-    public long LockedRows { get; private set; }
+    public long LockedRows => Sum(RewindSum.LockedRows);
 
     /// <summary>Their bytes.</summary>
-    public long LockedBytes { get; private set; }
+    public long LockedBytes => Sum(RewindSum.LockedBytes);
 
     /// <summary>By how much the unlocked history may still grow; null without a size limit.</summary>
     public long? RoomBelowLimit => Counters.LimitBytes == 0 ? null
@@ -60,23 +61,21 @@ public sealed class RewindTotals(long nowMs)
         }
 
         Counters = page.Counters ?? new();
-        _next = page.Next.IsEmpty ? null : new ListRewind { After = page.Next };
+        _next = page.Next.IsEmpty ? null : new ListRewind { After = page.Next, SummaryAtMs = nowMs };
         foreach (RewindBucket bucket in page.Buckets.Where(bucket => bucket.Row.Setting is { KeepSeconds: > 0 }))
             Count(bucket.Row, bucket.EarliestSecond);
+
+        // A replica that has the sums lists only some buckets.
+        _sums = page.Sums ?? _sums;
     }
 
-    private bool WasEvicted(RewindRow row) => row.EvictedMs > 0 && nowMs - row.EvictedMs < row.Setting?.KeepSeconds * 1000L;
+    private long Sum(RewindSum sum) => _sums[(int)sum];
+
+    private bool WasEvicted(RewindRow row) => row.Setting is not null && nowMs < row.EvictedUntilMs;
 
     private void Count(RewindRow row, long earliestSecond)
     {
-        if (row.Deleted is null)
-            Buckets++;
-        else
-            DeletedBuckets++;
-        if (row is { IsMigrating: true, Deleted: null })
-            SuspendedBuckets++;
-        if (row.Setting.Locked)
-            (LockedRows, LockedBytes) = (LockedRows + row.Rows, LockedBytes + row.Bytes);
+        _sums.Add(row.ToSums());
         if (row.Pending is not null)
             _pending.Add(row);
 

@@ -91,7 +91,7 @@ internal sealed class SettingsSender(SiteContext context)
             RequireSending(view);
 
             // The log may not name all settings yet, and the standby would delete the others.
-            if (view.Row.Tasks.Count > 0)
+            if (view.Row.IsBusy)
             {
                 await context.FinishTasksAsync(cancel).ConfigureAwait(false);
                 continue;

@@ -76,7 +76,7 @@ public sealed record SiteContext(
     }
 
     /// <summary>Does what the last change of the site has left for later commands.</summary>
-    internal Task FinishTasksAsync(CancellationToken cancel) => RunAsync(Resume(), cancel);
+    internal Task FinishTasksAsync(CancellationToken cancel) => RunAsync(Command.ResumeTasks(), cancel);
 
     /// <summary>Runs a command. For a change of the site, that includes the tasks of an earlier change, and its own.</summary>
     /// <exception cref="SiteException">The state machine refuses the command.</exception>
@@ -89,13 +89,11 @@ public sealed record SiteContext(
             result = await Store.ExecuteAsync(command.Clone(), cancel).ConfigureAwait(false);
         }
 
-        while (result is { Code: ResultCode.ResultOk, Site.Row.Tasks.Count: > 0 })
-            result = await Store.ExecuteAsync(Resume(), cancel).ConfigureAwait(false);
+        while (result is { Code: ResultCode.ResultOk, Site.Row.IsBusy: true })
+            result = await Store.ExecuteAsync(Command.ResumeTasks(), cancel).ConfigureAwait(false);
         return result.Code == ResultCode.ResultOk
             ? result
             : throw new SiteException(result.Message.Length > 0 ? result.Message : "The cluster refused the change with "
                 + $"{result.Code}.");
     }
-
-    private static Command Resume() => new() { ChangeSite = new ChangeSite { Resume = true } };
 }

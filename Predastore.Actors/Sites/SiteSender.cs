@@ -39,7 +39,7 @@ public sealed class SiteSender(SiteContext context)
             return;
 
         SiteView view = await context.ReadAsync(new GetSite(), round.Cancel).ConfigureAwait(false);
-        if (view.Row.Tasks.Count > 0)
+        if (view.Row.IsBusy)
         {
             round.Pause = BusyPause;
             await context.FinishTasksAsync(round.Cancel).ConfigureAwait(false);

@@ -83,7 +83,7 @@ internal sealed class NodeStatusSource(CurrentCluster current, ClusterNode node)
         limit.CancelAfter(Patience);
         try
         {
-            var rows = new ReplicationRows(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
+            var rows = new ReplicationRows(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), new(), isSummary: true);
             return ReplicationViews.Sums(await rows.ReadAsync(query => node.Store.QueryAsync(query, limit.Token)));
         }
         catch (Exception error) when (error is StoreException or OperationCanceledException)

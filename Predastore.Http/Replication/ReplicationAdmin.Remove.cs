@@ -33,7 +33,7 @@ public sealed partial class ReplicationAdmin
         }
 
         return new ReplicationRemoved(
-            [.. streams.Select(stream => ReplicationViews.Outgoing([stream], rows, sum: false))], unsent);
+            [.. streams.Select(stream => ReplicationViews.Outgoing(StreamGroup.Of(stream), rows))], unsent);
     }
 
     // A rule without its stream has no effect and is not shown. So a conflict with a change by the bucket owner needs no retry.

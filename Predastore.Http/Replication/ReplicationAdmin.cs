@@ -50,11 +50,11 @@ public sealed partial class ReplicationAdmin(Gate gate)
             + $"{(request.Remote is null ? "" : $" to {request.Remote}")}. "
             + "Run 's3d admin replication status' to list all replication.");
 
-    private async Task<ReplicationRows> ReadAsync(ReplicationChoice request, CancellationToken cancel)
+    private async Task<ReplicationRows> ReadAsync(ReplicationChoice request, CancellationToken cancel, bool isSummary = false)
     {
         if (request.Bucket is "" || request.Remote is "")
             throw new AdminException(AdminFault.Invalid, "The bucket or the remote name is empty. Omit it to select all.");
-        return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), request)
+        return await new ReplicationRows(gate.Time.GetUtcNow().ToUnixTimeMilliseconds(), request, isSummary)
             .ReadAsync(query => _rows.QueryAsync(query, cancel));
     }
 
@@ -63,24 +63,26 @@ public sealed partial class ReplicationAdmin(Gate gate)
 
     private async Task<ReplicationReport> StatusAsync(ReplicationChoice request, CancellationToken cancel)
     {
-        ReplicationRows rows = await ReadAsync(request, cancel);
-        if (rows is { Streams: [], InboundStreams: [] } && request != new ReplicationChoice())
-            throw NoneFor(request);
         bool sumsSite = request.Bucket is null;
-        ReplicationStreamRow[][] groups = [.. ReplicationViews.Groups(rows, sumsSite)];
-        int failingGroups = groups.Count(group => group.Any(stream => stream.Failing > 0));
+        ReplicationRows rows = await ReadAsync(request, cancel, sumsSite);
+        if (rows is { Streams: [], InboundStreams: [], SiteTotals.Count: 0 } && request != new ReplicationChoice())
+            throw NoneFor(request);
+        StreamGroup[] groups = [.. ReplicationViews.Groups(rows, sumsSite)];
+        int failingGroups = groups.Count(group => group.Streams.Any(stream => stream.Failing > 0));
         int perGroup = Math.Max(FailuresPerGroupMin, FailuresMax / Math.Max(1, failingGroups));
         int failuresLeft = FailuresMax, degradedLeft = FailuresMax;
         int degradedPerGroup = Math.Max(
             FailuresPerGroupMin, FailuresMax / Math.Max(1, rows.Streams.Count(stream => stream.Degraded > 0)));
         List<OutgoingReplication> outgoing = [];
-        foreach (ReplicationStreamRow[] group in groups)
+        foreach (StreamGroup group in groups)
         {
-            List<UnsentVersion> failures = await UnsentAsync(group, failing: true, Math.Min(perGroup, failuresLeft), cancel);
+            List<UnsentVersion> failures =
+                await UnsentAsync(group.Streams, failing: true, Math.Min(perGroup, failuresLeft), cancel);
             failuresLeft -= failures.Count;
-            List<DegradedVersion> degraded = await DegradedAsync(group[0], Math.Min(degradedPerGroup, degradedLeft), cancel);
+            List<DegradedVersion> degraded =
+                group.IsTotal ? [] : await DegradedAsync(group.Streams[0], Math.Min(degradedPerGroup, degradedLeft), cancel);
             degradedLeft -= degraded.Count;
-            OutgoingReplication status = ReplicationViews.Outgoing(group, rows, sumsSite && group[0].Site);
+            OutgoingReplication status = ReplicationViews.Outgoing(group, rows);
             outgoing.Add(status with { Failures = failures, DegradedVersions = degraded });
         }
 
@@ -208,8 +210,7 @@ public sealed partial class ReplicationAdmin(Gate gate)
         List<ReplicationFinding> found = [];
         var all = new FindingList(found, counted, null)
         {
-            Comparison = ReplicationViews.Comparison(
-                [.. streams.Select(stream => stream.Check ?? stream.Checked).OfType<StreamComparison>()]),
+            Comparison = ReplicationViews.Comparison(streams.Select(stream => stream.Check ?? stream.Checked)),
         };
         foreach (ReplicationStreamRow stream in streams.Where(stream => stream.Id >= first && CountOf(stream) > 0))
         {

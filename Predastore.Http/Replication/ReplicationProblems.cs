@@ -26,14 +26,14 @@ internal static class ReplicationProblems
                $"replication key {source.Key}",
                $"The source with the key {source.Key} was last heard at {TimeText.Format(heard!.Value)}.");
 
-    public static IEnumerable<Problem> Of(ReplicationStreamRow[] streams, ReplicationRows rows)
+    public static IEnumerable<Problem> Of(StreamGroup group, ReplicationRows rows)
     {
-        OutgoingReplication total = ReplicationViews.Outgoing(streams, rows, sum: true);
+        OutgoingReplication total = ReplicationViews.Outgoing(group, rows);
 
         // A site has its own problems for pauses and failures.
         if (total is { Paused: > 0, Site: false })
         {
-            string restored = streams.Any(stream => stream.Paused && stream.CreatedMs <= rows.RestoredMs)
+            string restored = group.Streams.Any(stream => stream.Paused && stream.CreatedMs <= rows.RestoredMs)
                 ? $" A restore pauses all replication, and the last was at {TimeText.Format(TimeOf(rows.RestoredMs))}."
                 : "";
             yield return Raise(

@@ -10,14 +10,16 @@ namespace Predastore.Http.Replication;
 /// </summary>
 /// <param name="readMs">A time before the first query. Everything acknowledged earlier is in the snapshot.</param>
 /// <param name="choice">The streams to keep.</param>
-public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
+/// <param name="isSummary">True if <see cref="SiteTotals"/> may stand for the quiet streams between two sites.</param>
+public sealed class ReplicationRows(long readMs, ReplicationChoice choice, bool isSummary = false)
 {
     public long ReadMs { get; } = readMs;
 
     /// <summary>The next query; null when everything has been read.</summary>
-    public Query? Next { get; private set; } = new() { ListLinks = new() { Bucket = choice.Bucket ?? "", WithRules = true } };
+    public Query? Next { get; private set; }
+        = new() { ListLinks = new() { Bucket = choice.Bucket ?? "", WithRules = true, Summary = isSummary } };
 
-    /// <summary>The outgoing streams, by id.</summary>
+    /// <summary>The outgoing streams. Except in a summary, they are ordered by id.</summary>
     public List<ReplicationStreamRow> Streams { get; } = [];
 
     /// <summary>The inbound streams, with their replication keys.</summary>
@@ -25,6 +27,12 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
 
     /// <summary>The names of all remotes.</summary>
     public SortedSet<string> Remotes { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>In a summary, by remote: the totals of all streams to the other site, also of those that are listed.</summary>
+    internal Dictionary<string, StreamTotals> SiteTotals { get; } = [];
+
+    /// <summary>In a summary, by the id of a key of the other site: for how many inbound streams its listed one stands.</summary>
+    internal Dictionary<string, long> SiteInbound { get; } = [];
 
     /// <summary>The selected streams, and those of other buckets that may share a target with them.</summary>
     internal List<ReplicationStreamRow> Namesakes { get; } = [];
@@ -68,6 +76,8 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
                     .Where(stream => stream is { Site: false, State: ReplicationStreamState.Active }));
             foreach (RemoteRow remote in page.Remotes)
                 RemoteRows[remote.Name] = remote;
+            foreach ((string remote, StreamTotals totals) in page.SiteTotals.Where(one => IsSelected("", one.Key)))
+                SiteTotals[remote] = totals;
             Disabled.UnionWith(page.Disabled);
             Filtered.UnionWith(page.Filtered);
             RestoredMs = result.Cluster?.RestoredMs ?? 0;
@@ -79,19 +89,25 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice)
 
         if (Next?.GetSite is not null)
         {
-            (Site, Next) = (SiteView.Of(result, ReadMs), new Query { ListLinkKeys = new ListLinkKeys() });
+            (Site, Next) = (SiteView.Of(result, ReadMs), new Query { ListLinkKeys = new ListLinkKeys { Summary = isSummary } });
             return;
         }
 
         // Both sites have a key for the other, but only the standby receives anything.
         foreach (ReplicationKeyRow key in page.Keys.Where(key => !key.Site || Site.Row.Follows))
             Keys[key.Id] = key;
+        foreach ((string keyId, long count) in page.SiteInbound.Where(one => one.Value > 0))
+        {
+            if (SiteInbound.TryAdd(keyId, count))
+                page.InboundStreams.Add(new InboundStreamRow { KeyId = keyId });
+        }
+
         InboundStreams.AddRange(
             from inbound in page.InboundStreams
             join key in Keys.Values on inbound.KeyId equals key.Id
             where IsSelected(inbound.Bucket, key.Name)
             select (inbound, key));
-        Next = result.Truncated ? new Query { ListLinkKeys = new ListLinkKeys { After = result.NextCursor } } : null;
+        Next = Next?.NextPage(result);
     }
 
     private bool IsSelected(string bucket, string peer) => (choice.Bucket ?? bucket) == bucket && (choice.Remote ?? peer) == peer;

@@ -11,7 +11,7 @@ public static class ReplicationViews
 {
     /// <summary>One total for each remote and each key, so that the report does not grow with the number of buckets.</summary>
     public static ReplicationReport Sums(ReplicationRows rows)
-        => Report(rows, [.. ByRemote(rows).Select(streams => Outgoing([.. streams], rows, sum: true))], _ => true);
+        => Report(rows, [.. ByRemote(rows).Select(group => Outgoing(group, rows))], _ => true);
 
     /// <param name="rows">What was read.</param>
     /// <param name="outgoing">The status of the outgoing streams.</param>
@@ -23,7 +23,7 @@ public static class ReplicationViews
         Problem[] problems =
         [
             .. site.Problems,
-            .. ByRemote(rows).SelectMany(streams => ReplicationProblems.Of([.. streams], rows)),
+            .. ByRemote(rows).SelectMany(group => ReplicationProblems.Of(group, rows)),
             .. SharedTargets.Warnings(rows).Select(text => ProblemKinds.ReplicationShared.Of("replication", text)),
         ];
 
@@ -38,29 +38,34 @@ public static class ReplicationViews
     }
 
     /// <summary>The streams of each line of the status.</summary>
-    internal static IEnumerable<ReplicationStreamRow[]> Groups(ReplicationRows rows, bool sumsSite) =>
-        from stream in rows.Streams
-        orderby !stream.Site
-        group stream by (stream.Remote, stream.Site && sumsSite ? 0 : stream.Id) into grouped
-        select grouped.ToArray();
-
-    internal static OutgoingReplication Outgoing(ReplicationStreamRow[] streams, ReplicationRows rows, bool sum)
+    internal static IEnumerable<StreamGroup> Groups(ReplicationRows rows, bool sumsSite)
     {
+        ILookup<bool, ReplicationStreamRow> isSummed = rows.Streams.ToLookup(stream => sumsSite && stream.Site);
+        return Totals(isSummed[true], rows)
+            .Concat(isSummed[false].OrderBy(stream => (!stream.Site, stream.Id)).Select(StreamGroup.Of));
+    }
+
+    internal static OutgoingReplication Outgoing(StreamGroup group, ReplicationRows rows)
+    {
+        (ReplicationStreamRow[] streams, long readMs) = (group.Streams, rows.ReadMs);
         ReplicationStreamRow[] blocked = [.. streams.Where(IsBlocked).OrderBy(stream => stream.ErrorSinceMs)];
-        ReplicationStreamRow first = streams[0];
-        long readMs = rows.ReadMs;
+        ReplicationStreamRow? single = group.IsTotal ? null : streams[0];
+        StreamTotals? ofSite = group.IsTotal ? rows.SiteTotals.GetValueOrDefault(group.Remote) : null;
+        StreamTotals totals = streams.Where(stream => ofSite is null || !stream.Site)
+            .Aggregate(ofSite?.Clone() ?? new StreamTotals(), (sum, stream) => sum.Add(stream));
+        bool isOfSite = ofSite is not null || streams.Any(stream => stream.Site);
 
         // The recovery point of a whole site also depends on its settings.
-        long? limitMs = sum && first.Site ? rows.Site.UntilMs : readMs;
-        long oldestMs = Math.Min(limitMs ?? readMs, streams.Min(stream => OldestMs(stream, readMs)));
-        return new OutgoingReplication(sum ? null : first.Bucket, first.Remote, sum ? null : first.Target, StateOf(streams))
+        long? limitMs = group.IsTotal && isOfSite ? rows.Site.UntilMs : readMs;
+        long oldestMs = streams.Select(stream => OldestMs(stream, readMs)).Append(limitMs ?? readMs).Min();
+        return new OutgoingReplication(single?.Bucket, group.Remote, single?.Target, StateOf(streams))
         {
-            Site = streams.Any(stream => stream.Site),
-            Buckets = streams.Length,
+            Site = isOfSite,
+            Buckets = (int)totals[StreamSum.Streams],
             Paused = streams.Count(stream => stream.Paused),
             Blocked = blocked.Length,
             Disabled = streams.Count(stream => rows.Disabled.Contains(stream.Id)),
-            Held = streams.Sum(stream => stream.Held),
+            Held = totals[StreamSum.Held],
             Deleted = streams.Count(stream => stream.State == ReplicationStreamState.Draining),
             CompleteUntil = limitMs is not null && streams.All(stream => stream.CompleteUntilMs(readMs) is not null)
                 ? TimeOf(oldestMs)
@@ -71,12 +76,12 @@ public static class ReplicationViews
             Failed = streams.Sum(stream => stream.Failing),
             Error = ReplicationFaults.Of(blocked.FirstOrDefault()?.Error),
             ErrorSince = blocked is [var longest, ..] ? TimeOf(longest.ErrorSinceMs) : null,
-            Sent = streams.Sum(stream => stream.Sent),
-            SentBytes = streams.Sum(stream => stream.SentBytes),
-            Kept = streams.Sum(stream => stream.Kept),
-            Degraded = streams.Sum(stream => stream.Degraded),
-            Comparing = Comparison([.. streams.Select(stream => stream.Check).OfType<StreamComparison>()]),
-            Compared = Comparison([.. streams.Select(stream => stream.Checked).OfType<StreamComparison>()]),
+            Sent = totals[StreamSum.Sent],
+            SentBytes = totals[StreamSum.SentBytes],
+            Kept = totals[StreamSum.Kept],
+            Degraded = totals[StreamSum.Degraded],
+            Comparing = Comparison(streams.Select(stream => stream.Check)),
+            Compared = Comparison(totals),
         };
     }
 
@@ -109,15 +114,23 @@ public static class ReplicationViews
            let single = sums(grouped.First().Key) ? null : grouped.First().Inbound
            let untilMs = grouped.Key.Site ? rows.Site.UntilMs ?? 0 : grouped.Min(one => one.Inbound.UntilMs)
            let heardMs = grouped.Key.Site ? rows.Site.Row.HeardMs : grouped.Max(one => one.Inbound.HeardMs)
+           let count = (int)rows.SiteInbound.GetValueOrDefault(grouped.First().Key.Id, grouped.Count())
            select new IncomingReplication(
-               single?.Bucket, grouped.Key.Name, single?.Source, grouped.Key.Site, grouped.Count(), untilMs > 0
+               single?.Bucket, grouped.Key.Name, single?.Source, grouped.Key.Site, count, untilMs > 0
                    ? TimeOf(untilMs)
                    : null,
                untilMs > 0 ? Math.Max(0, rows.ReadMs - untilMs) / 1000.0 : null, heardMs > 0 ? TimeOf(heardMs) : null),
     ];
 
-    private static IEnumerable<IGrouping<string, ReplicationStreamRow>> ByRemote(ReplicationRows rows)
-        => rows.Streams.GroupBy(stream => stream.Remote).OrderBy(streams => streams.Key, StringComparer.Ordinal);
+    private static IEnumerable<StreamGroup> ByRemote(ReplicationRows rows) => Totals(rows.Streams, rows);
+
+    // One for each remote. A summary may list no stream to the other site.
+    private static IEnumerable<StreamGroup> Totals(IEnumerable<ReplicationStreamRow> streams, ReplicationRows rows)
+    {
+        ILookup<string, ReplicationStreamRow> byRemote = streams.ToLookup(stream => stream.Remote);
+        return byRemote.Select(group => group.Key).Union(rows.SiteTotals.Keys).Order(StringComparer.Ordinal)
+            .Select(remote => new StreamGroup(remote, [.. byRemote[remote]], IsTotal: true));
+    }
 
     private static bool IsBlocked(ReplicationStreamRow stream) => stream.Error is { Fault: not ReplicationFaultKind.None };
 
@@ -137,23 +150,32 @@ public static class ReplicationViews
         _ => "current",
     };
 
-    internal static ReplicationComparison? Comparison(StreamComparison[] checks) => checks.Length == 0 ? null : new(
-        TimeOf(checks.Min(check => check.StartedMs)), checks.Min(check => check.EndedMs) is > 0 and long ms ? TimeOf(ms) : null,
-        checks.All(check => check.Deep), checks.Length, checks.Sum(check => check.Compared), checks.Sum(check => check.Mended),
-        checks.Sum(check => check.Left), checks.Sum(check => check.Extra))
+    internal static ReplicationComparison? Comparison(IEnumerable<StreamComparison?> checks)
+        => Comparison(checks.Aggregate(new StreamTotals(), (totals, check) => totals.Add(check)));
+
+    private static ReplicationComparison? Comparison(StreamTotals totals) => totals[StreamSum.Comparisons] == 0 ? null : new(
+        TimeOf(totals.StartedMs), totals.EndedMs > 0 ? TimeOf(totals.EndedMs) : null, totals[StreamSum.ShallowComparisons] == 0,
+        (int)totals[StreamSum.Comparisons], totals[StreamSum.Compared], totals[StreamSum.Mended], totals[StreamSum.Left],
+        totals[StreamSum.Extra])
     {
-        Repair = checks.All(check => check.Repair),
-        Skipped = checks.All(check => check.Skipped is not null) ? Skipped(checks) : null,
-        Unverified = checks.Count(check => check is { EndedMs: > 0, Compared: 0, Skipped.OfSource: > 0 }),
+        Repair = totals[StreamSum.ComparisonsWithoutRepair] == 0,
+        Skipped = totals[StreamSum.ComparisonsWithoutSkips] == 0 ? Skipped(totals) : null,
+        Unverified = (int)totals[StreamSum.EmptyComparisons],
     };
 
-    private static SkippedVersions Skipped(StreamComparison[] checks)
+    private static SkippedVersions Skipped(StreamTotals totals)
     {
         return new SkippedVersions(
             Sum(SkipReason.SkipNoRule), Sum(SkipReason.SkipOlderThanRule), Sum(SkipReason.SkipWaiting),
             Sum(SkipReason.SkipTargetClients), Sum(SkipReason.SkipCustomerKey), Sum(SkipReason.SkipNotCurrent),
             Sum(SkipReason.SkipUnsupported));
 
-        long Sum(SkipReason reason) => checks.Sum(check => check.Skipped.Of(reason));
+        long Sum(SkipReason reason) => totals[StreamSum.Skipped + (int)reason];
     }
+}
+
+/// <summary>The streams of one line of the status: a single one, or those to a remote.</summary>
+internal sealed record StreamGroup(string Remote, ReplicationStreamRow[] Streams, bool IsTotal)
+{
+    public static StreamGroup Of(ReplicationStreamRow stream) => new(stream.Remote, [stream], IsTotal: false);
 }

@@ -60,6 +60,7 @@ internal sealed partial class CommandApplier
 
         // The parts count already, so only the number of objects can grow.
         if (_context.Intake.Route.CountsQuota && OverQuota(Quotas.Refusal(_rows, bucket, upload.Key, 0)) is { } full) return full;
+        if (complete.Merge is null && StoreLimits.AdmitVersion(_context, bucket, upload.Key) is { } tooMany) return tooMany;
 
         long droppedBytes = StoreParts(upload.UploadId, parts);
         CountUpload(bucket, upload, -1, -((long)size + droppedBytes));

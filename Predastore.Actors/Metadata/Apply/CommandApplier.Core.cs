@@ -38,6 +38,8 @@ internal sealed partial class CommandApplier : IApplyCore
         _rows.PutBucket(bucket);
     }
 
+    void IApplyCore.StartTask(StoreTask task) => _sites.Start(task);
+
     bool IApplyCore.TryDeleteBucket(BucketRow bucket)
         => Delete(new DeleteBucket { Name = bucket.Name }).Code == ResultCode.ResultOk;
 }

@@ -85,6 +85,7 @@ internal sealed partial class CommandApplier
 
     private void CountVersion(BucketRow bucket, VersionRow row, int sign)
     {
+        StoreLimits.CountVersion(_context, row, sign);
         if (_rows.Counters().IsAllCounted || IsBelowMark(KeySchema.VersionAt(bucket.Id, row.Key, row.Position)))
             AddUsage(bucket, UsageOf(row), sign);
     }

@@ -26,6 +26,7 @@ internal sealed partial class CommandApplier
         if (condition != ResultCode.ResultOk && !Planted.Has(PlantedBug.PreconditionsIgnored)) return Refuse(condition);
         if (CheckLock(bucket, row.Retention, row.LegalHold) is { } locked) return locked;
         if (CheckQuota(bucket, put) is { } full) return full;
+        if (StoreLimits.AdmitVersion(_context, bucket, row.Key) is { } tooMany) return tooMany;
         row.DeleteMarker = false;
         if (AttachData(bucket, put, row) is { } wrong) return wrong;
         AddVersion(bucket, row, newest);

@@ -183,7 +183,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.SetJobCursor => JobCursorCommands.Set(_rows, _command.SetJobCursor),
             Command.OpOneofCase.ChangeCompression => CompressionCommands.Apply(_context, _command.ChangeCompression),
             Command.OpOneofCase.SetDefinition => DefinitionCommands.Set(_rows, _command.SetDefinition),
-            Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _replication.Streams, _command.PutRemote),
+            Command.OpOneofCase.PutRemote => RemoteCommands.Put(_context, _command.PutRemote),
             Command.OpOneofCase.RemoveRemote => RemoteCommands.Remove(_rows, _command.RemoveRemote),
             Command.OpOneofCase.ChangeMove => _migration.Apply(_command.ChangeMove),
             Command.OpOneofCase.MergeListing => _migration.Apply(_command.MergeListing),
@@ -197,7 +197,7 @@ internal sealed partial class CommandApplier
             Command.OpOneofCase.ChangeSite => _sites.Apply(_command.ChangeSite),
             Command.OpOneofCase.RecordClock => Cluster.Record(_command.RecordClock),
             Command.OpOneofCase.CompareReplicas => ReplicaComparisons.Apply(_context, _command.CompareReplicas),
-            Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_rows, _command.MarkRollback, _index, TimeMs),
+            Command.OpOneofCase.MarkRollback => HistoryFork.Apply(_context, _command.MarkRollback),
             Command.OpOneofCase.ChangeRewind => RewindCommands.Apply(_context, _replication, _command.ChangeRewind),
             _ => throw Unknown(_index, $"command {_command.OpCase} is unknown here"),
         };

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Apply.Replication;
 using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Storage;
@@ -16,8 +17,9 @@ internal static class HistoryFork
     private const uint SessionLeap = 1 << 20;
     private const long MsPerSession = 64;
 
-    public static CommandResult Apply(MetadataWriter rows, MarkRollback mark, ulong index, long nowMs)
+    public static CommandResult Apply(ApplyContext context, MarkRollback mark)
     {
+        (MetadataWriter rows, ulong index, long nowMs) = (context.Rows, context.Index, context.TimeMs);
         if (mark.Origin == 0 || mark.Reason.Length is 0 or > ReasonCharsMax)
             return new() { Code = ResultCode.ResultInvalidArgument, Message = "a rollback needs an origin and a reason" };
         if (mark.IfOrigin == rows.Counters().Origin)
@@ -28,6 +30,11 @@ internal static class HistoryFork
             // If the disks went back too, they still have the shards of the history.
             RestoreJobs.AfterRecovery(rows, mark.WithDisks ? 0 : index, nowMs);
             Begin(rows, mark.Reason, nowMs, untilMs: 0);
+            context.Core.StartTask(new StoreTask
+            {
+                Kind = StoreTaskKind.PauseAllStreams,
+                Until = ByteString.CopyFrom(KeySchema.Stream(rows.Counters().LastLink)),
+            });
         }
 
         return new CommandResult();
@@ -46,7 +53,14 @@ internal static class HistoryFork
         rows.Counters().LastSession += SessionLeap + (uint)((ulong)(nowMs / MsPerSession) % SessionLeap);
     }
 
-    /// <summary>Pauses all that deletes or sends.</summary>
+    /// <summary>A restored copy must not send to the real targets. Its backlog may have been sent since.</summary>
+    public static void Pause(MetadataReader rows, ReplicationStreamRow stream)
+    {
+        (stream.Paused, stream.Taken) = (true, stream.Changes);
+        NewChainRescan.AfterNewOrigin(rows, stream);
+    }
+
+    /// <summary>Pauses all that deletes or sends, except the streams, which need <see cref="Pause"/>.</summary>
     /// <param name="rows">The rows, changed. The caller renews their origin.</param>
     /// <param name="reason">Why, for the status.</param>
     /// <param name="nowMs">Unix milliseconds.</param>
@@ -58,14 +72,6 @@ internal static class HistoryFork
             // The result of a delivery in progress would overwrite the pause, so it must be refused as outdated.
             (outbox.Error, outbox.Changed) = (OutboxRow.Paused, outbox.Changed + 1);
             rows.PutOutbox(outbox);
-        }
-
-        // A restored copy must not send to the real targets. Its backlog may have been sent since.
-        foreach (ReplicationStreamRow stream in rows.Streams())
-        {
-            (stream.Paused, stream.Taken) = (true, stream.Changes);
-            NewChainRescan.AfterNewOrigin(rows, stream);
-            rows.PutStream(stream);
         }
 
         HoldRows.Place(rows, reason);

@@ -66,6 +66,11 @@ internal interface IApplyCore
     /// <summary>Stores a changed bucket under its next generation, so that gateway caches and the standby follow.</summary>
     void StoreBucket(BucketRow bucket);
 
+    /// <summary>
+    /// Begins one of the <see cref="StoreTasks"/>, which may end in later commands. Hold no copy of the site's row meanwhile.
+    /// </summary>
+    void StartTask(StoreTask task);
+
     bool HasVersions(BucketRow bucket);
 
     /// <summary>False, with nothing written, if the bucket has versions or is being migrated.</summary>

@@ -58,8 +58,6 @@ internal readonly struct IdentityCommands(ApplyContext context)
     public void Put(IdentityRow row)
     {
         row.Changed = context.Index;
-        if (IsCounted(row) && new IdentityTables(_rows.Now).Find(row.Kind, row.Id) is null)
-            _rows.Counters().Users++;
         _rows.Put(KeySchema.Identity(row.Kind, row.Id), row);
         _rows.PutRaw(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded), Encoding.UTF8.GetBytes(row.Id));
     }
@@ -67,8 +65,6 @@ internal readonly struct IdentityCommands(ApplyContext context)
     /// <summary>Deletes an identity that exists, and its entry in the index of names.</summary>
     public void Delete(IdentityRow row)
     {
-        if (IsCounted(row))
-            _rows.Counters().Users--;
         _rows.Delete(KeySchema.Identity(row.Kind, row.Id));
         _rows.Delete(KeySchema.IdentityByName(row.Account, row.Kind, row.Folded));
     }
@@ -80,8 +76,6 @@ internal readonly struct IdentityCommands(ApplyContext context)
     public void Record(AuditRow audit) => NoteChange(new IdentityTables(_rows.Now).Newest().Index, audit);
 
     private static bool IsUser(IdentityRow row) => row.Kind == IdentityType.IdentityUser;
-
-    private bool IsCounted(IdentityRow row) => IsUser(row) && context.HasFeature(Feature.StoreLimits);
 
     private void NoteChange(ulong identitiesChanged, AuditRow? audit)
     {

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Apply.Rewind;
 using Predastore.Actors.Metadata.Apply.Sites;
 using Predastore.Actors.Metadata.Storage;
@@ -24,15 +25,13 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
         (cluster.FeatureLevel, cluster.LevelVersion) = (raise.Level, raise.Version);
         _rows.PutCluster(cluster);
         _rows.PutSchemaVersion(raise.Level);
+        if (raise.Level == Feature.RowIndex) BeginIndex();
         if (raise is { Level: Feature.Rewind, RewindSeconds: > 0 })
             new RewindSettings(context).SetDefault(new RewindSetting { KeepSeconds = raise.RewindSeconds }, overridesLock: false);
         if (raise is { Level: Feature.Compression, Compresses: true }) _rows.Counters().Compresses = true;
         if (raise is { Level: Feature.PrivateByDefault, IgnoresPublicAcls: true }) IgnorePublicAcls();
-        if (raise.Level == Feature.BusyStreams) IndexStreams();
-        if (raise.Level == Feature.NameIndex) IndexNames();
-        if (raise.Level == Feature.StoreLimits) _rows.Counters().Users = StoreLimits.CountUsers(_rows);
         sites.OnLevelRaised(raise.Level);
-        context.Rewind.OnLevelRaised(raise.Level);
+        if (raise.Level == Feature.SafeMigrations) context.Core.StartTask(new() { Kind = StoreTaskKind.RecordMigrations });
         return Raised(cluster, raise);
     }
 
@@ -60,16 +59,10 @@ internal readonly struct LevelCommands(ApplyContext context, SiteApplier sites)
             : Refuse(ResultCode.ResultRefused, FeatureLevels.Refusal(node.Version, node.Min, node.Max, cluster));
     }
 
-    private void IndexStreams()
+    private void BeginIndex()
     {
-        foreach (ReplicationStreamRow stream in _rows.Streams())
-            _rows.IndexStream(stream.Id, !stream.IsQuiet);
-    }
-
-    private void IndexNames()
-    {
-        foreach ((byte[] key, byte[] value) in _rows.ByName.Entries())
-            _rows.PutRaw(key, value);
+        _rows.Counters().UnindexedFrom = ByteString.CopyFrom(KeySchema.BucketTable);
+        context.Core.StartTask(new() { Kind = StoreTaskKind.Index });
     }
 
     private void IgnorePublicAcls()

@@ -9,7 +9,7 @@ internal static class RemoteCommands
 {
     private const int RemotesMax = 64;
 
-    public static CommandResult Put(ApplyContext context, StreamCache streams, RemoteRow remote)
+    public static CommandResult Put(ApplyContext context, RemoteRow remote)
     {
         MetadataWriter rows = context.Rows;
         if (remote.Name.Length == 0)
@@ -21,7 +21,7 @@ internal static class RemoteCommands
         // The gateway has checked this, but the remote can delay its connection test until the join or the start is over.
         if (remote.NotForSite && rows.Site() is { Role: not SiteRole.SiteNone } site && site.Remote == remote.Name)
             return InvalidState($"The remote {remote.Name} is the other site. Only who may join sites can change it.");
-        if (remote.NotForMigration && rows.ByName.RunningMigrations().Any(row => row.Move.Remote == remote.Name))
+        if (remote.NotForMigration && rows.Index.FirstMigrationFrom(remote.Name) is not null)
             return InvalidState($"The remote {remote.Name} is being migrated. Only who may start migrations can change it.");
         if (context.MasterKeys.AdmitSecrets(remote.Wrapped) is { } refusal)
             return refusal;
@@ -29,7 +29,7 @@ internal static class RemoteCommands
         if (previous is not null && previous.KeyId != remote.KeyId)
         {
             HistoryChain.OnKeyReplaced(rows, previous);
-            NewChainRescan.AfterNewKey(rows, streams, remote.Name);
+            context.Core.StartTask(new StoreTask { Kind = StoreTaskKind.ScanRulesOfRemote, Name = remote.Name });
         }
 
         return Ok();
@@ -41,9 +41,9 @@ internal static class RemoteCommands
         string name = remove.Name;
         if (rows.Remote(name) is null)
             return NoRemote(name);
-        if (rows.ByName.RunningMigrations().FirstOrDefault(row => row.Move.Remote == name) is { } migration)
+        if (rows.Index.FirstMigrationFrom(name) is { } migration)
             return InvalidState($"The bucket {migration.Bucket} is being moved in from {name}. Finish or cancel the move first.");
-        if (rows.ByName.StreamsAt(name).FirstOrDefault(row => row.State != ReplicationStreamState.Removed) is { } stream)
+        if (rows.Index.StreamsAt(name).FirstOrDefault(row => row.State != ReplicationStreamState.Removed) is { } stream)
         {
             return InvalidState($"The bucket {stream.Bucket} replicates to {name}. End that first, with "
                 + (stream.Site ? "'s3d admin site leave'." : "'s3d admin replication remove'."));

@@ -98,12 +98,5 @@ public sealed partial class MetadataQueries
     }
 
     private List<(byte[] Key, byte[] Value)> PageOf(QueryResult result, byte[] prefix, ByteString after, int limit)
-    {
-        List<(byte[] Key, byte[] Value)> rows = _rows.Page(prefix, [.. after.Span, 0], limit + 1);
-        if (rows.Count <= limit)
-            return rows;
-        rows.RemoveAt(limit);
-        (result.Truncated, result.NextCursor) = (true, ByteString.CopyFrom(rows[^1].Key));
-        return rows;
-    }
+        => result.TakePage(_rows.Walk(prefix, [.. after.Span, 0]), limit);
 }

@@ -23,19 +23,16 @@ public sealed partial class MetadataQueries
             Holds = HoldRows.Read(_rows),
             Links = page,
         };
-        int limit = Limit(query.Limit, RowsMax);
-        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket ? _rows.ByName.StreamsOf(query.Bucket)
-            : query.Busy && result.Cluster?.FeatureLevel >= Feature.BusyStreams
-            ? _rows.StreamsAt(PageOf(result, [KeySchema.BusyStreamTable], query.After, limit))
-            : PageOf(result, [KeySchema.StreamTable], query.After, limit)
-                .Select(row => ReplicationStreamRow.Parser.ParseFrom(row.Value));
+        IEnumerable<ReplicationStreamRow> streams = isOfOneBucket
+            ? _rows.Index.StreamsOf(query.Bucket)
+            : new StreamListing(_rows, result).Streams(query, Limit(query.Limit, RowsMax));
         page.Links.AddRange(streams.Where(stream => query.Ended || stream.State != ReplicationStreamState.Removed));
         if (query.WithRules)
             DescribeRules(page);
         if (!isOfOneBucket)
             return result;
 
-        page.Namesakes.AddRange(page.Links.Select(stream => stream.Target).Distinct().SelectMany(_rows.ByName.StreamsTo)
+        page.Namesakes.AddRange(page.Links.Select(stream => stream.Target).Distinct().SelectMany(_rows.Index.StreamsTo)
             .Where(other => other.State == ReplicationStreamState.Active && other.Bucket != query.Bucket).Take(RowsMax));
         result.Bucket = _rows.Bucket(query.Bucket);
         return result.Bucket is null && page.Links.Count == 0 ? Refuse(ResultCode.ResultNoSuchBucket) : result;
@@ -222,8 +219,7 @@ public sealed partial class MetadataQueries
         }
 
         result.Links.Keys.AddRange(_rows.ReplicationKeys());
-        result.Links.InboundStreams.AddRange(PageOf(result, [KeySchema.InboundStreamTable], query.After, RowsMax)
-            .Select(row => InboundStreamRow.Parser.ParseFrom(row.Value)));
+        result.Links.InboundStreams.AddRange(new StreamListing(_rows, result).InboundStreams(query, RowsMax));
         return result;
     }
 
@@ -262,6 +258,7 @@ public sealed partial class MetadataQueries
     {
         if (_rows.Stream(id) is not { State: not ReplicationStreamState.Removed } stream)
             return null;
+        stream.Paused |= _rows.Site() is { IsPausingAllStreams: true };
         return new QueryResult
         {
             Cluster = _rows.Cluster(),

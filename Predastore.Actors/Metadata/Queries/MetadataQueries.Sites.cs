@@ -81,14 +81,10 @@ public sealed partial class MetadataQueries
     // Targets and remotes are addresses, so each site has its own. The rules that name them are the same at both.
     private IEnumerable<string> NeedsOf(SiteRow site)
     {
-        foreach (BucketRow bucket in site.Role == SiteRole.SiteNone ? [] : _rows.ByName.BucketsWithEvents())
+        foreach ((string bucket, string target) in site.Role == SiteRole.SiteNone ? [] : _rows.Index.EventSources(LacksTarget))
         {
-            foreach (string name in bucket.Notifications.Rules.Select(rule => rule.Target).Distinct())
-            {
-                if (_rows.Target(name)?.Accounts is not { } accounts || (accounts.Count > 0 && !accounts.Contains(bucket.Owner)))
-                    yield return $"The bucket {bucket.Name} sends events to {name}, but this site has no such target for its "
-                        + "owner. Add it with 's3d admin events set'.";
-            }
+            yield return $"The bucket {bucket} sends events to {target}, but this site has no such target for its "
+                + "owner. Add it with 's3d admin events set'.";
         }
 
         foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable]))
@@ -102,4 +98,7 @@ public sealed partial class MetadataQueries
             }
         }
     }
+
+    private bool LacksTarget(string owner, string target)
+        => _rows.Target(target)?.Accounts is not { } accounts || (accounts.Count > 0 && !accounts.Contains(owner));
 }

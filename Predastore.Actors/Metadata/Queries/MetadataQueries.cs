@@ -7,7 +7,7 @@ namespace Predastore.Actors.Metadata.Queries;
 /// <summary>
 /// Answers queries from one consistent view. Pure: what a query asks wrongly or in vain is a code in the result. Every answer is
 /// bounded by <see cref="RowsMax"/> rows (buckets: 10,000), and every scan by <see cref="ScanMax"/>, except those that
-/// <see cref="NameIndex"/> replaces from its feature level on.
+/// <see cref="RowIndex"/> replaces from its feature level on.
 /// </summary>
 /// <remarks>Pages of objects, uploads, buckets and identities also end at <see cref="RowMemory.PageBytesMax"/>.</remarks>
 /// <param name="view">What is read; the caller disposes it.</param>
@@ -130,8 +130,8 @@ public sealed partial class MetadataQueries(IKvView view)
     {
         byte[] prefix = KeySchema.Bucket(query.Prefix), deleted = KeySchema.Bucket(KeySchema.DeletedBucketPrefix);
         byte[] start = query.After.Length > 0 ? [.. KeySchema.Bucket(query.After), 0] : prefix, behind = KeySchema.After(deleted);
-        if (query.Owner.Length > 0 && _rows.ByName.Exists)
-            return _rows.ByName.BucketsOf(query.Owner, prefix[1..], start[1..]);
+        if (query.Owner.Length > 0 && _rows.Index.Exists)
+            return _rows.Index.BucketsOf(query.Owner, prefix[1..], start[1..]);
 
         // Rewind may keep very many deleted buckets.
         return _rows.Walk(prefix, start).TakeWhile(row => row.Key.AsSpan().SequenceCompareTo(deleted) < 0)

@@ -143,11 +143,29 @@ internal sealed class RewindQueries(MetadataReader rows)
             return rows.Bucket(query.Name) is { } live ? deleted.Prepend(live.Id) : deleted;
         }
 
-        List<(byte[] Key, byte[] Value)> found =
-            rows.Page([KeySchema.RewindTable], [.. query.After.Span, 0], MetadataQueries.RowsMax);
+        bool isSummary = query.SummaryAtMs > 0 && rows.Index.Serves(query.After.Span);
+        byte[] from = [.. query.After.Span, 0];
+        var stored = isSummary ? Noticed(query.SummaryAtMs, from) : rows.Walk([KeySchema.RewindTable], from);
+        List<(byte[] Key, byte[] Value)> found = [.. stored.Take(MetadataQueries.RowsMax)];
         if (found.Count == MetadataQueries.RowsMax)
             page.Next = ByteString.CopyFrom(found[^1].Key);
-        return found.Select(row => RewindRow.Parser.ParseFrom(row.Value).BucketId);
+        IEnumerable<RewindRow> states = found.Select(row => RewindRow.Parser.ParseFrom(row.Value));
+        if (isSummary)
+        {
+            // If the bucket with the shortest window has a notice, one of the pages has it anyway.
+            page.Sums = rows.Index.RewindSums;
+            states = states.Concat(rows.Index.Walk(IndexEntries.KeyOf(IndexKind.RewindByWindow)).Take(1)
+                .Select(row => RewindRow.Parser.ParseFrom(row.Value))
+                .Where(state => query.After.IsEmpty && state.NoticeUntilMs < query.SummaryAtMs));
+        }
+
+        return states.Select(state => state.BucketId);
+    }
+
+    private IEnumerable<(byte[] Key, byte[] Value)> Noticed(long nowMs, byte[] from)
+    {
+        byte[] prefix = IndexEntries.KeyOf(IndexKind.RewindByNotice), first = [.. prefix, .. KeySchema.BytesOf((ulong)nowMs)];
+        return rows.Index.Walk(prefix, from.AsSpan().SequenceCompareTo(first) > 0 ? from : first);
     }
 
     private void AddLog(RewindPage page, BucketRow bucket, ListPast query)

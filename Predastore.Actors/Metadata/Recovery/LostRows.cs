@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
 using Google.Protobuf;
-using Predastore.Actors.Metadata.Apply;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Disk;
 
@@ -43,8 +42,6 @@ internal static class LostRows
         long count = 0;
         HashSet<ByteString> broken = [];
         ReconcileBucketNames(database);
-        RebuildNameIndex(database);
-        RecountUsers(database);
         Filter(database, KeySchema.OpenUploadTable,
             (rows, key, _) => rows.Upload(ByteString.CopyFrom(KeySchema.UploadIdOfOpenUpload(key))) is not null);
         Filter(database, KeySchema.PartTable, (rows, key, value) =>
@@ -57,7 +54,9 @@ internal static class LostRows
         Filter(database, KeySchema.VersionTable, (rows, key, value) => Keeps(rows, key, VersionRow.Parser.ParseFrom(value)));
         if (count > NamedMax)
             lost.Add($"{count - NamedMax} more versions are lost.");
-        return [.. lost, .. new SalvagedHistory(database).Reconcile(IsWhole)];
+        lost.AddRange(new SalvagedHistory(database).Reconcile(IsWhole));
+        RebuildIndex(database);
+        return lost;
 
         bool IsWhole(MetadataReader rows, VersionRow row) => rows.Bucket(row.BucketId) is not null && row.DataCase switch
         {
@@ -113,23 +112,22 @@ internal static class LostRows
         }
     }
 
-    private static void RebuildNameIndex(IOrderedKv database)
+    private static void RebuildIndex(IOrderedKv database)
     {
-        Filter(database, KeySchema.NameIndexTable, (_, _, _) => false);
-        using IKvView view = database.View();
-        NameIndex index = new MetadataReader(view).ByName;
-        foreach ((byte[] key, byte[] value) in index.Exists ? index.Entries() : [])
-            database.Write(new KvBatch().Put(key, value), sync: false);
-    }
-
-    private static void RecountUsers(IOrderedKv database)
-    {
+        Filter(database, KeySchema.IndexTable, (_, _, _) => false);
         using IKvView view = database.View();
         var rows = new MetadataReader(view);
-        if (rows.Cluster()?.FeatureLevel is not >= Feature.StoreLimits)
+        if (rows.Cluster()?.FeatureLevel is not >= Feature.RowIndex)
             return;
-        var counters = new Counters(rows.Counters()) { Users = StoreLimits.CountUsers(rows) };
-        database.Write(new KvBatch().Put(KeySchema.Counters, counters.ToByteArray()), sync: false);
+        foreach ((byte[] key, byte[] value) in rows.Index.Compute())
+            database.Write(new KvBatch().Put(key, value), sync: false);
+
+        // This ends the task that may have been building it.
+        if (rows.Counters() is { UnindexedFrom.IsEmpty: false } counters)
+        {
+            counters.UnindexedFrom = ByteString.Empty;
+            database.Write(new KvBatch().Put(KeySchema.Counters, counters.ToByteArray()), sync: false);
+        }
     }
 
     // Deleting and undeleting a bucket moves its row to another name, so outdated rows may have its id too.

@@ -119,6 +119,12 @@ public static class ReplicaSeed
             if (hasHistoryData)
                 rows.Counters().Rewind?.RecoveredIndex = 0;
             HistoryFork.Begin(rows, HoldRows.Restored, nowMs, untilMs);
+            foreach (ReplicationStreamRow stream in rows.Streams())
+            {
+                HistoryFork.Pause(rows, stream);
+                rows.PutStream(stream);
+            }
+
             database.Write(rows.Seal(begin.Index, begin.Term).Sorted(), sync: false);
         }
 

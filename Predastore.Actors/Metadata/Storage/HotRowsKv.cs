@@ -62,9 +62,9 @@ internal sealed class HotRowsKv(IOrderedKv database, int bytesMax = HotRowsKv.Fu
         KeySchema.MetaTable or KeySchema.BucketTable or KeySchema.BucketIdTable or KeySchema.BucketUsageTable or KeySchema.AccountUsageTable
             or KeySchema.SessionTable or KeySchema.RingTable or KeySchema.StorageTable or KeySchema.StorageUseTable or KeySchema.ReplicaTable
             or KeySchema.ShapeTable or KeySchema.StreamTable or KeySchema.ReplicationKeyTable or KeySchema.InboundStreamTable
-            or KeySchema.RewindTable or KeySchema.FenceTable or KeySchema.StorageUsesTable or KeySchema.BusyStreamTable,
+            or KeySchema.RewindTable or KeySchema.FenceTable or KeySchema.StorageUsesTable,
         ..,
-    ];
+    ] or [KeySchema.IndexTable, >= (byte)IndexKind.UserSums, ..];
 
     private byte[]? Read(IKvView view, long version, ReadOnlySpan<byte> key)
     {

@@ -17,7 +17,6 @@ public static partial class KeySchema
     internal const byte InboundTombstoneTable = 0x98;
     internal const byte InboundTombstoneIndexTable = 0x99;
     internal const byte HistoryTable = 0x9A;
-    internal const byte BusyStreamTable = 0x9B;
     internal const byte WatchedKeyTable = 0x9C;
     internal const byte HeldChangeTable = 0x9D;
     internal const byte TargetClaimTable = 0x9E;

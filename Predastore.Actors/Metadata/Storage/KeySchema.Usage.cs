@@ -13,4 +13,6 @@ public static partial class KeySchema
 
     /// <summary>Key of what the buckets of an account use.</summary>
     public static byte[] AccountUsage(string account) => [AccountUsageTable, .. Encoding.UTF8.GetBytes(account)];
+
+    internal static byte[] VersionSample(ulong bucketId, string key) => OfKey(VersionSampleTable, bucketId, key, []);
 }

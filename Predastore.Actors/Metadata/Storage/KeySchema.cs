@@ -22,13 +22,24 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 11 bucket 8                                       bucket by id     -> name, UTF-8
 /// 12 bucket 8                                       bucket usage     -> UsageRow
 /// 13 account                                        account usage    -> UsageRow
-/// 14 01 owner, 00, name                             bucket by owner  -> the key of the bucket (see NameIndex)
-/// 14 02 target bucket, 00, name                     bucket by target -> the same
-/// 14 03 00 name                                     bucket with events -> the same
-/// 14 04 bucket name, 00, link 8                     link by bucket   -> the key of the link
-/// 14 05 target bucket, 00, link 8                   link by target   -> the same
-/// 14 06 remote, 00, link 8                          link by remote   -> the same
-/// 14 07 00 bucket 8                                 running move     -> the key of the move
+/// 14 01 owner, 00, name                             bucket by owner  -> the key of the row, as up to 14 0D (see IndexEntries)
+/// 14 02 target bucket, 00, name                     bucket by target
+/// 14 03 owner, 00, target of events, 00, name       bucket by events
+/// 14 04 00 link 8                                   busy link (see ReplicationStreamRow.IsQuiet)
+/// 14 05 target bucket, 00, link 8                   link of a rule, by target
+/// 14 06 bucket name, 00, link 8                     link by bucket
+/// 14 07 remote, 00, link 8                          link by remote
+/// 14 08 remote, 00, started_ms 8, link 8            link of a site, by the start of its last comparison
+/// 14 09 remote, 00, ended_ms 8, link 8              the same, by the end
+/// 14 0A key id, 00, bucket 8, key id, source bucket inlet by key
+/// 14 0B remote, 00, bucket 8                        running move
+/// 14 0C 00 seconds 8, bucket 8                      rewind state by window
+/// 14 0D 00 until_ms 8, bucket 8                     rewind state that the status must look at
+/// 14 20 00                                          users            -> Sums, as all that follow
+/// 14 21 00                                          running moves
+/// 14 22 remote, 00                                  links of a site
+/// 14 23 key id, 00                                  inlets
+/// 14 24 00                                          rewind states
 /// 20 bucket 8, key*, position 12 inverted           version          -> VersionRow (newest of a key first)
 /// 20 bucket 8, key*, 12 times FF                    sole version     -> VersionRow (see VersionRows)
 /// 21 bucket 8, key*                                 null version     -> position 12
@@ -41,6 +52,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 28 00                                             rename tokens    -> how many were ever stored 8
 /// 28 01 number modulo TokensMax, 4                  token by age     -> token id
 /// 28 02 token id                                    rename token     -> RenameTokenRow
+/// 29 bucket 8, key*                                 sampled versions -> count 8 (see StoreLimits)
 /// 30 data id 32                                     data             -> DataRow
 /// 31 object hash 32                                 alias            -> data id 32 (only where the hash is not the data id)
 /// 32 partition 1, index 8, id                       garbage          -> GarbageRow
@@ -84,7 +96,6 @@ namespace Predastore.Actors.Metadata.Storage;
 /// 98 inlet 8, key*, slot 12                         grave            -> log index of the sender 8
 /// 99 inlet 8, log index of the sender 8, key*, slot grave by index   -> the key of the grave
 /// 9A id of a link key, 00, at a target: origin 8    history token    -> HistoryRow
-/// 9B link 8                                         busy stream      -> empty (see ReplicationStreamRow.IsQuiet)
 /// 9C link 8, key*                                   watched key      -> WatchedKey
 /// 9F link 8, key*, slot 12                          degraded replica -> BacklogEntry with key and slot
 /// B0 bucket 8, key*, until 8, position 12           rewind history   -> PastRow
@@ -116,7 +127,7 @@ public static partial class KeySchema
     internal const byte MetaTable = 0x00;
     internal const byte BucketTable = 0x10;
     internal const byte BucketIdTable = 0x11;
-    internal const byte NameIndexTable = 0x14;
+    internal const byte IndexTable = 0x14;
     internal const byte VersionTable = 0x20;
     internal const byte NullVersionTable = 0x21;
     internal const byte UploadTable = 0x22;
@@ -124,6 +135,7 @@ public static partial class KeySchema
     internal const byte PartTable = 0x24;
     internal const byte PartOffsetTable = 0x25;
     internal const byte RenameTokenTable = 0x28;
+    internal const byte VersionSampleTable = 0x29;
     internal const byte DataTable = 0x30;
     internal const byte AliasTable = 0x31;
     internal const byte GarbageTable = 0x32;

@@ -10,15 +10,6 @@ public partial class MetadataReader
     /// <summary>All streams, by id.</summary>
     public List<ReplicationStreamRow> Streams() => Rows([KeySchema.StreamTable], ReplicationStreamRow.Parser);
 
-    /// <summary>The streams that are not quiet, by id. Below the feature level of their index, all streams.</summary>
-    internal IEnumerable<ReplicationStreamRow> BusyStreams() => Cluster()?.FeatureLevel >= Feature.BusyStreams
-        ? StreamsAt(Walk([KeySchema.BusyStreamTable]))
-        : Streams();
-
-    /// <summary>The streams that rows of that index name.</summary>
-    internal IEnumerable<ReplicationStreamRow> StreamsAt(IEnumerable<(byte[] Key, byte[] Value)> index)
-        => index.Select(row => Stream(BinaryPrimitives.ReadUInt64BigEndian(row.Key.AsSpan(1)))).OfType<ReplicationStreamRow>();
-
     /// <summary>The bucket of a stream; null once it was deleted, even if rewind keeps it or has brought it back.</summary>
     internal BucketRow? SourceOf(ReplicationStreamRow stream)
         => stream.State == ReplicationStreamState.Draining ? null : Bucket(stream.BucketId);

@@ -30,7 +30,7 @@ public partial class MetadataReader
 
     /// <summary>True if the cluster has nothing that the settings of a primary would destroy.</summary>
     internal bool IsEmptySite() => Counters() is { Versions: 0, OpenUploads: 0, Rewind: null or { Rows: 0 } }
-        && !ByName.RunningMigrations().Any()
+        && Index.RunningMigrations == 0
         && Page([KeySchema.IdentityTable], [], 2).TrueForAll(row => row.Key[1] == (byte)IdentityType.IdentitySiteKey
             || row.Key[1] == (byte)IdentityType.IdentityImportRecord
             || row.Key.AsSpan().SequenceEqual(KeySchema.Identity(IdentityType.IdentitySettings, StoreSettings.Id)));
@@ -50,13 +50,13 @@ public partial class MetadataReader
     {
         var sum = new SiteProgress
         {
-            Moving = ByName.RunningMigrations().Count(),
+            Moving = Index.RunningMigrations,
             Uploads = (long)Counters().OpenUploads,
 
             // Some buckets may not have their streams yet.
-            Scanning = Site() is { Tasks.Count: > 0 } ? 1 : 0,
+            Scanning = Site() is { IsBusy: true } ? 1 : 0,
         };
-        foreach (ReplicationStreamRow stream in BusyStreams().Where(stream => stream.IsOfSite))
+        foreach (ReplicationStreamRow stream in Index.BusyStreams().Where(stream => stream.IsOfSite))
         {
             if (stream.Backlog > 0 && stream.CompleteUntilMs(long.MaxValue) is { } oldest)
                 sum.OldestMs = sum.Backlog > 0 ? Math.Min(sum.OldestMs, oldest) : oldest;

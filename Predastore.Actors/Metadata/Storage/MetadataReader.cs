@@ -11,8 +11,8 @@ public partial class MetadataReader(IKvView view)
     /// <summary>What is read.</summary>
     protected internal IKvView View { get; } = view;
 
-    /// <summary>Finds buckets and streams by the names in them.</summary>
-    internal NameIndex ByName => new(this);
+    /// <summary>Finds and counts rows without a scan.</summary>
+    internal RowIndex Index => new(this);
 
     /// <summary>The cluster, or null before it was initialised.</summary>
     public ClusterRow? Cluster() => Row(KeySchema.Cluster, ClusterRow.Parser);

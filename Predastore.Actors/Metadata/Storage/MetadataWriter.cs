@@ -52,6 +52,9 @@ internal sealed partial class MetadataWriter : MetadataReader
     /// <summary>The size of the keys and values so far. Replicas cut their batches differently, so use only differences.</summary>
     public long WrittenBytes { get; private set; }
 
+    /// <summary>The same for their number.</summary>
+    public long WrittenRows { get; private set; }
+
     /// <summary>That of the cluster row, if these commands have written it.</summary>
     public ulong? RingEpoch { get; private set; }
 
@@ -114,27 +117,14 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     public void PutBucket(BucketRow row)
     {
-        IndexBucket(row.Name, row);
         Put(KeySchema.Bucket(row.Name), row);
         PutRaw(KeySchema.BucketById(row.Id), System.Text.Encoding.UTF8.GetBytes(row.Name));
     }
 
     public void DeleteBucket(BucketRow row)
     {
-        IndexBucket(row.Name, null);
         Delete(KeySchema.Bucket(row.Name));
         Delete(KeySchema.BucketById(row.Id));
-    }
-
-    private void IndexBucket(string name, BucketRow? row)
-    {
-        if (SharedCluster?.FeatureLevel is not >= Feature.NameIndex)
-            return;
-        byte[][] before = [.. NameIndex.KeysOf(Bucket(name))], after = [.. NameIndex.KeysOf(row)];
-        foreach (byte[] key in before.Except(after, ByteOrder.Instance))
-            Delete(key);
-        foreach (byte[] key in after.Except(before, ByteOrder.Instance))
-            PutRaw(key, KeySchema.Bucket(name));
     }
 
     /// <param name="row">A new or changed version.</param>
@@ -177,41 +167,9 @@ internal sealed partial class MetadataWriter : MetadataReader
         Caches.Disks.Remove(row.Id);
     }
 
-    /// <summary>Stores a replication stream, and keeps the index of those that are not quiet.</summary>
-    public void PutStream(ReplicationStreamRow row)
-    {
-        Put(KeySchema.Stream(row.Id), row);
-        IndexStream(row.Id, !row.IsQuiet);
-    }
+    public void PutStream(ReplicationStreamRow row) => Put(KeySchema.Stream(row.Id), row);
 
-    public void DeleteStream(ReplicationStreamRow row)
-    {
-        Delete(KeySchema.Stream(row.Id));
-        IndexStream(row.Id, isBusy: false);
-        IndexNames(row, exists: false);
-    }
-
-    /// <summary>Call it when a stream is first stored, and when it is deleted.</summary>
-    public void IndexNames(ReplicationStreamRow row, bool exists)
-    {
-        foreach (byte[] key in FeatureLevel >= Feature.NameIndex ? NameIndex.KeysOf(row) : [])
-            Set(key, exists ? KeySchema.Stream(row.Id) : null);
-    }
-
-    public void IndexStream(ulong id, bool isBusy)
-    {
-        byte[] key = KeySchema.OfStream(KeySchema.BusyStreamTable, id);
-        if (SharedCluster?.FeatureLevel >= Feature.BusyStreams && View.Get(key) is null == isBusy)
-            Set(key, isBusy ? [] : null);
-    }
-
-    public void PutMigration(MigrationRow row)
-    {
-        (byte[] key, byte[] entry) = (KeySchema.Migration(row.BucketId), NameIndex.KeyOfMigration(row.BucketId));
-        Put(key, row);
-        if (FeatureLevel >= Feature.NameIndex && View.Get(entry) is null == NameIndex.IsRunning(row))
-            Set(entry, NameIndex.IsRunning(row) ? key : null);
-    }
+    public void PutMigration(MigrationRow row) => Put(KeySchema.Migration(row.BucketId), row);
 
     public void PutRing(RingRow row) => Put(KeySchema.Ring(row.Epoch), row);
 
@@ -273,6 +231,8 @@ internal sealed partial class MetadataWriter : MetadataReader
 
     private void Set(byte[] key, byte[]? value)
     {
+        new IndexWriter(this).OnWriting(key, value);
+        WrittenRows++;
         WrittenBytes += key.Length + (value?.Length ?? 0);
         _overlay.Set(key, value);
     }

@@ -46,5 +46,7 @@ internal sealed class ClusterFeature : NodeFeature
 
     // Only a node with a replica can lead.
     public override IEnumerable<Job> Jobs(S3Endpoint gateway)
-        => _node.LeaderRows is { } rows ? [.. _memberJobs, _reconciler.Job, RowCounts.OfShapes(rows)] : _memberJobs;
+        => _node.LeaderRows is { } rows
+            ? [.. _memberJobs, _reconciler.Job, RowCounts.OfShapes(rows), RowCounts.OfTasks(rows)]
+            : _memberJobs;
 }

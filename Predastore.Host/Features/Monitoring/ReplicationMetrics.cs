@@ -88,7 +88,7 @@ internal sealed class ReplicationMetrics(Func<Query, QueryResult?> ask, TimeProv
         {
             if (_last.Figures is { } known && time.GetElapsedTime(_last.At) < Fresh)
                 return known;
-            var rows = new ReplicationRows(time.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice());
+            var rows = new ReplicationRows(time.GetUtcNow().ToUnixTimeMilliseconds(), new ReplicationChoice(), isSummary: true);
             while (rows.Next is { } query && ask(query) is { } answer)
                 rows.Take(answer);
             Figures figures = rows.Next is null ? FiguresOf(rows) : new Figures([], [], null);

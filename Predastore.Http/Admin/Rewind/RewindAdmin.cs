@@ -95,6 +95,8 @@ public sealed class RewindAdmin(Gate gate, bool allowsOverride = false)
         string target = $"{(row is null ? "default" : RewindViews.Name(row))}: {next}"
             + (change.Inherit ? ", inherited" : "") + (change.OverrideLock ? ", overriding the lock" : "");
         await _metadata.ChangeAsync(new ChangeRewind { Set = set }, target, cancel);
+        if (row is null)
+            await _metadata.SpreadDefaultAsync(cancel);
         try
         {
             RewindStatus status =

@@ -84,6 +84,13 @@ internal sealed class RewindMetadata(Gate gate)
     public Task<RewindPage> ContinueAsync(ChangeRewind change, CancellationToken cancel)
         => ChangeScope.OutsideAsync(() => ExecuteAsync(new Command { ChangeRewind = change }, cancel));
 
+    /// <summary>Returns once all buckets follow the default. The leader would get there by itself.</summary>
+    public async Task SpreadDefaultAsync(CancellationToken cancel)
+    {
+        while (await _rows.QueryAsync(new() { GetSite = new() }, cancel) is { Site.Row.IsSpreadingRewindDefault: true })
+            await ChangeScope.OutsideAsync(() => ExecuteAsync(Command.ResumeTasks(), cancel));
+    }
+
     private async Task<RewindPage> ExecuteAsync(Command command, CancellationToken cancel)
     {
         try

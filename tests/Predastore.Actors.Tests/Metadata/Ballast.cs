@@ -8,12 +8,14 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>
-/// Rows that no test names: more buckets, streams, migrations, users, delete markers and open uploads than one command may read.
+/// Rows that no test names: more buckets, rules, streams, migrations, users, delete markers and open uploads than one command may
+/// read.
 /// </summary>
 internal static class Ballast
 {
     public const string Owner = "zz-owner", FullBucket = "zz-00000";
 
+    private const string Peer = "zz";
     private const ulong FirstId = 1ul << 50;
 
     /// <summary>The rows of a store, as they are to be put beside the ballast.</summary>
@@ -28,19 +30,20 @@ internal static class Ballast
             batch.Put(KeySchema.Cluster, new ClusterRow(cluster) { FeatureLevel = level }.ToByteArray());
         if (rows.Counters() is { Origin: 0 } counters)
             batch.Put(KeySchema.Counters, new Counters(counters) { Origin = 1 }.ToByteArray());
-        return rows.ByName.Entries().Aggregate(batch, (all, row) => all.Put(row.Key, row.Value));
+        return rows.Index.Compute().Aggregate(batch, (all, row) => all.Put(row.Key, row.Value));
     }
 
     public static IOrderedKv Create()
     {
-        var batch = new KvBatch();
+        KvBatch batch = new KvBatch().Put(KeySchema.Remote(Peer), new RemoteRow { Name = Peer }.ToByteArray())
+            .Put(KeySchema.Target(Peer), new TargetRow { Name = Peer }.ToByteArray());
         for (ulong id = FirstId; id <= FirstId + WorkMeter.RowsMax; id++)
             Add(batch, id, $"zz-{id - FirstId:00000}");
         IOrderedKv database = new MemoryKvFactory().Open("/ballast", new OrderedKvOptions(WriteAheadLog: false));
         database.Write(batch, sync: false);
         using IKvView view = database.View();
         database.Write(
-            new MetadataReader(view).ByName.Entries().Aggregate(new KvBatch(), (index, row) => index.Put(row.Key, row.Value)),
+            new MetadataReader(view).Index.Compute().Aggregate(new KvBatch(), (index, row) => index.Put(row.Key, row.Value)),
             sync: false);
         return database;
     }
@@ -48,7 +51,8 @@ internal static class Ballast
     private static void Add(KvBatch batch, ulong id, string name)
     {
         var position = new Position { Index = id };
-        var link = new BucketLink { Id = id, Remote = "zz", Target = name, Site = true };
+        BucketLink[] links =
+            [new() { Id = id, Remote = Peer, Target = name, Site = true }, new() { Id = id + FirstId, Remote = Peer, Target = name }];
         Put(KeySchema.Bucket(name), new BucketRow
         {
             Name = name,
@@ -56,25 +60,31 @@ internal static class Ballast
             Owner = Owner,
             Uid = position,
             Versioning = Versioning.Enabled,
-            Links = { link },
+            Links = { links },
+            Notifications = new() { Rules = { new NotificationRule { Target = Peer } } },
         });
         batch.Put(KeySchema.BucketById(id), Encoding.UTF8.GetBytes(name));
-        Put(KeySchema.Stream(id), new ReplicationStreamRow
+        foreach (BucketLink link in links)
         {
-            Id = id,
-            Bucket = name,
-            BucketId = id,
-            Owner = Owner,
-            Remote = link.Remote,
-            Target = name,
-            Site = true,
-        });
-        Put(KeySchema.InboundStream(id, "zz", ""), new InboundStreamRow { Id = id, BucketId = id, KeyId = "zz" });
+            Put(KeySchema.Stream(link.Id), new ReplicationStreamRow
+            {
+                Id = link.Id,
+                Bucket = name,
+                BucketId = id,
+                Owner = Owner,
+                Remote = Peer,
+                Target = name,
+                Site = link.Site,
+            });
+        }
+
+        Put(KeySchema.InboundStream(id, Peer, ""), new InboundStreamRow { Id = id, BucketId = id, KeyId = Peer });
+        Put(KeySchema.Rewind(id), new RewindRow { BucketId = id, Name = name, Setting = new() { KeepSeconds = 3600 } });
         Put(KeySchema.Migration(id), new MigrationRow
         {
             Bucket = name,
             BucketId = id,
-            Move = new() { Remote = "zz", Phase = MigrationPhase.Done },
+            Move = new() { Remote = Peer, Phase = MigrationPhase.Copying },
         });
 
         var user = new IdentityRow { Kind = IdentityType.IdentityUser, Id = name, Account = Owner, Name = name, Folded = name };

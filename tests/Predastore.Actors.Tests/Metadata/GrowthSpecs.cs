@@ -14,9 +14,8 @@ public sealed class GrowthSpecs
 {
     private const int TriesMax = 10;
 
-    // These still read a whole table in one command, which limitations.md says. Add nothing here.
-    private static readonly string[] Unbounded =
-        ["change_history lost", "change_rewind set", "change_site piece", "mark_rollback", "raise_level", "remove_link_key"];
+    // A standby puts changed settings in force all at once, which limitations.md says. Add nothing here.
+    private static readonly string[] Unbounded = ["change_site piece"];
 
     [Fact]
     public void Commands_of_the_golden_logs_should_stay_within_the_limits_in_a_large_store()
@@ -29,7 +28,10 @@ public sealed class GrowthSpecs
         foreach ((MetadataStore store, MetadataEntry entry, Command command) in Samples(acceptedAlone))
         {
             tried.Add(command.OpCase);
-            if (unbounded.Contains(KindOf(command)) && accepted.Contains(command.OpCase))
+
+            // What the raise to a released level does cannot change.
+            if (command.RaiseLevel?.Level < Feature.StoreTasks
+                || (unbounded.Contains(KindOf(command)) && accepted.Contains(command.OpCase)))
                 continue;
             command.OpenSession?.LevelMax = FeatureLevels.Max;
             command.RegisterStorage?.LevelMax = FeatureLevels.Max;

@@ -21,7 +21,8 @@ public sealed class StoreLimitSpecs : IDisposable
         BucketRow bucket = _bench.Bucket();
         using IKvView view = _bench.Store.View();
         var rows = new MetadataWriter(view);
-        (rows.Counters().Buckets, rows.Counters().Users) = (StoreLimits.BucketsMax - 1, StoreLimits.UsersMax - 1);
+        rows.Counters().Buckets = StoreLimits.BucketsMax - 1;
+        rows.Put(IndexEntries.KeyOf(IndexKind.UserSums), new Sums { Values = { StoreLimits.UsersMax - 1 } });
         rows.Counters().UsageCounted = Counters.AllCounted;
         rows.BucketUsage(bucket.Id).Used.Uploads = StoreLimits.OpenUploadsOfBucketMax - 1;
         ulong index = _bench.Index;
@@ -49,6 +50,35 @@ public sealed class StoreLimitSpecs : IDisposable
         string Run(Command command) => CommandApplier.Apply(rows, command, ++index, FeatureLevels.Max).Message;
     }
 
+    [Fact]
+    public void Key_at_its_limit_should_take_uploads_again_once_versions_are_deleted()
+    {
+        _bench.RaiseTo(FeatureLevels.Max);
+        string bucket = _bench.Bucket().Name;
+        ulong id = _bench.Must(new() { UpdateBucket = new() { Name = bucket, Versioning = Versioning.Enabled } }).Bucket.Id;
+        using IKvView view = _bench.Store.View();
+        (MetadataWriter rows, ulong index, byte[] sample) = (new(view), _bench.Index, KeySchema.VersionSample(id, "full"));
+        rows.Counters().Versions = StoreLimits.VersionsOfKeyMax;
+        rows.PutRaw(sample, KeySchema.BytesOf(StoreLimits.SampledVersionsMax - 20));
+
+        List<CommandResult> taken = [.. Enumerable.Range(0, 30_000).Select(_ => Put("full")).TakeWhile(one => one.Code == default)];
+
+        Assert.InRange(taken.Count, 18 * 1024, 22 * 1024);
+        Assert.StartsWith("A key has at most 10,000,000 versions.", Put("full").Message);
+        Assert.Equal(ResultCode.ResultOk, Put("other").Code);
+        foreach (CommandResult put in taken.Take(3000))
+        {
+            var item = new DeleteItem { Key = "full", VersionId = VersionId.Format(put.Version) };
+            Run(new() { DeleteVersions = new() { Bucket = bucket, Items = { item } } });
+        }
+
+        Assert.Equal(ResultCode.ResultOk, Put("full").Code);
+
+        CommandResult Put(string key) => Run(new() { PutVersion = new() { Bucket = bucket, Version = new() { Key = key } } });
+
+        CommandResult Run(Command command) => CommandApplier.Apply(rows, command, ++index, FeatureLevels.Max);
+    }
+
     /// <summary>With <c>GOLDEN_LOGS</c> it writes a golden log.</summary>
     [Fact]
     public void Count_of_users_should_include_those_from_before_the_upgrade()
@@ -58,7 +88,7 @@ public sealed class StoreLimitSpecs : IDisposable
         _bench.Must(new() { RaiseLevel = new() { Level = Feature.StoreLimits } });
         Change(rows => PutUser("new", rows));
         Change(rows => PutUser("new", rows));
-        Assert.Equal(2ul, _bench.Counters().Users);
+        Assert.Equal(2, Users());
 
         Change(rows => new()
         {
@@ -69,9 +99,9 @@ public sealed class StoreLimitSpecs : IDisposable
             },
         });
 
-        Assert.Equal(1ul, _bench.Counters().Users);
+        Assert.Equal(1, Users());
         Change(rows => new(PutUser("imported", rows)) { Unlimited = true });
-        Assert.Equal(2ul, _bench.Counters().Users);
+        Assert.Equal(2, Users());
         _bench.WriteGoldenLog("store-limits");
     }
 
@@ -83,6 +113,12 @@ public sealed class StoreLimitSpecs : IDisposable
             Puts = { new IdentityRow { Kind = IdentityType.IdentityUser, Id = name, Name = name, Folded = name } },
         },
     };
+
+    private long Users()
+    {
+        using IKvView view = _bench.Store.View();
+        return new MetadataReader(view).Index.Users;
+    }
 
     private void Change(Func<MetadataReader, Command> command)
     {

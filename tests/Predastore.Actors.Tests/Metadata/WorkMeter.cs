@@ -39,13 +39,19 @@ internal sealed class WorkMeter : IOrderedKv
     /// <summary>What a query reads of other rows.</summary>
     public Work Ask(Query query, IKvView rows) => Measure(() => new MetadataQueries(new CountingView(rows, Count)).Answer(query));
 
-    /// <summary>What a command would read and write of other rows, which stay as they are.</summary>
+    /// <summary>What a command would read and write of other rows, or the next step of its tasks. The rows stay as they are.</summary>
     public (Work Work, ResultCode Code) Try(Command command, ulong index, IKvView rows)
     {
         var writer = new MetadataWriter(new CountingView(rows, Count));
-        ResultCode code = default;
-        Work work = Measure(() => code = CommandApplier.Apply(writer, command, index, FeatureLevels.Max).Code);
-        return (work with { Bytes = work.Bytes + writer.WrittenBytes }, code);
+        (Work work, ResultCode code) = Apply(command);
+        return (work.IsBounded && writer.Site() is { Tasks.Count: > 0 } ? Apply(Command.ResumeTasks()).Work : work, code);
+
+        (Work Work, ResultCode Code) Apply(Command next)
+        {
+            (long before, ResultCode result) = (writer.WrittenBytes, default);
+            Work read = Measure(() => result = CommandApplier.Apply(writer, next, index++, FeatureLevels.Max).Code);
+            return (read with { Bytes = read.Bytes + writer.WrittenBytes - before }, result);
+        }
     }
 
     public byte[]? Get(ReadOnlySpan<byte> key) => Count(key, _database.Get(key));

@@ -18,7 +18,7 @@ public sealed class IdleBucketSpecs : SitePairSpecs
         await JoinAsync(level: isWrittenBeforeTheUpgrade ? 6 : FeatureLevels.Max);
         East.Put(Last, "key", "new");
         if (isWrittenBeforeTheUpgrade)
-            East.Must(new Command { RaiseLevel = new RaiseLevel { Level = Feature.BusyStreams } });
+            East.Must(new Command { RaiseLevel = new RaiseLevel { Level = Feature.RowIndex } });
 
         List<ReplicationStreamRow> polled = await new StreamPoll(East.Store).NextAsync(default);
 

@@ -43,7 +43,9 @@ internal sealed class Drives : IDisposable
     public string PathOf(int drive) => Path.Combine(_root, $"d{drive}");
 
     /// <summary>The same directory, as this process reaches it.</summary>
-    public string Reach(int drive) => $"/proc/{_holder.Id}/root{PathOf(drive)}";
+    public string Reach(int drive) => Reach(PathOf(drive));
+
+    public string Reach(string path) => $"/proc/{_holder.Id}/root{path}";
 
     public bool HasDirectory(int drive, string name) => Directory.Exists($"{Reach(drive)}/_predastore/{name}");
 

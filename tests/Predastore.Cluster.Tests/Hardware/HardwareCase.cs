@@ -16,7 +16,13 @@ internal enum DiskRole
 internal sealed record HardwareLayout(string Name, int Hosts, int DisksPerHost, int Data, int Parity)
 {
     public static readonly HardwareLayout[] All =
-        [new("three-hosts", 3, 2, 4, 2), new("six-disks", 1, 6, 4, 2), new("one-disk", 1, 1, 1, 0)];
+    [
+        new("three-hosts", 3, 2, 4, 2), new("spare-disks", 3, 2, 2, 1) { SetsScheme = true }, new("six-disks", 1, 6, 4, 2),
+        new("one-disk", 1, 1, 1, 0),
+    ];
+
+    /// <summary>True for the scheme of an upgraded store, which a new one would not choose.</summary>
+    public bool SetsScheme { get; init; }
 
     public int[] Disks => [.. Enumerable.Range(1, Hosts * DisksPerHost)];
 

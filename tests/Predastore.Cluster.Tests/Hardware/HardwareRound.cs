@@ -57,6 +57,12 @@ internal sealed class HardwareRound(HardwareCase test, HardwareStore store, Hard
         Assert.Null(await store.Drives.MountAsync());
         await store.StartAsync();
         await store.WaitForAsync(now => HardwareStore.IsWhole(now) && now.FeatureLevel == now.Nodes.Max(node => node.LevelMax));
+        if (test.Layout.SetsScheme)
+        {
+            await store.Hosts.AdminAsync(
+                1, "erasure", "set", "--data", $"{test.Layout.Data}", "--parity", $"{Parity}", "--allow-reduced-redundancy");
+        }
+
         await load.FillAsync();
         ClusterStatus status = await store.WaitForAsync(HardwareStore.IsWhole);
         Assert.Equal((test.Layout.Data, Parity), (status.Ring.Data, status.Ring.Parity));

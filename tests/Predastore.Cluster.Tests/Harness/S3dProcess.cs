@@ -118,6 +118,16 @@ public sealed class S3dProcess : IDisposable
         }
     }
 
+    /// <summary>The CPU time that it has used so far.</summary>
+    public TimeSpan CpuTime
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.TotalProcessorTime;
+        }
+    }
+
     /// <summary>Files, sockets and other descriptors that it has open now. Linux only.</summary>
     public int OpenDescriptors => Directory.GetFileSystemEntries($"/proc/{Pid}/fd").Length;
 

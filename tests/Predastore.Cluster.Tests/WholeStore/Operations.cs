@@ -10,5 +10,6 @@ internal static class Operations
         .. WriteSteps.All, .. VersionSteps.All, .. MultipartSteps.All, .. ReadSteps.All, .. BucketSteps.All, .. AccessSteps.All,
         .. StalledSteps.All, .. RewindSteps.All, .. BackupSteps.All, .. StorageSteps.All, .. GrowthSteps.All, .. PeerSteps.All,
         .. AlertSteps.All, .. LoadSteps.All, .. FaultSteps.All, .. LossSteps.All, .. TakeoverSteps.All, .. MigrationSteps.All,
+        .. SizeSteps.All, .. DistrustSteps.All,
     ];
 }

@@ -6,6 +6,9 @@ namespace Predastore.Cluster.Tests.WholeStore;
 
 internal enum PeerRole { None, Standby, ReplicationTarget, MigrationSource }
 
+/// <summary>What a store holds before the first step. See <see cref="Servers.Ballast"/>.</summary>
+internal enum BallastKind { None, Settings, SettingsAndMarkers }
+
 /// <summary>The servers of one seed. The peer is a second store, on one host.</summary>
 internal sealed record Deployment(
     int Hosts, int Disks, PeerRole Peer, string FileSystem, bool HasSmallDisks, bool HasLittleMemory, string? TlsEngine,
@@ -14,6 +17,14 @@ internal sealed record Deployment(
     /// <summary>The release of MinIO whose drives the store takes over, or null for empty drives.</summary>
     public string? Minio { get; init; }
 
+    public BallastKind Ballast { get; init; }
+
+    /// <summary>True if the replicas keep no log history, and have small disks of their own.</summary>
+    public bool HasMetadataDisks { get; init; }
+
+    /// <summary>What the network adds to a round trip between two hosts.</summary>
+    public int DelayMs { get; init; }
+
     public int DiskMiB => HasSmallDisks ? 400 : 2048;
 
     public IEnumerable<string> Features => new[]
@@ -21,7 +32,8 @@ internal sealed record Deployment(
         Hosts > 1 ? "cluster" : "single server", Disks > 1 ? "several disks" : "one disk", FileSystem,
         Peer == PeerRole.None ? null : $"{Peer}", HasSmallDisks ? "small disks" : null, HasLittleMemory ? "little memory" : null,
         TlsEngine is null ? "HTTP" : $"TLS ({TlsEngine})", UsesHttp2 ? "HTTP/2" : null, Upgrades ? "upgraded" : null,
-        Minio is null ? null : $"takeover of {Minio}",
+        Minio is null ? null : $"takeover of {Minio}", Ballast == BallastKind.None ? null : $"ballast ({Ballast})",
+        HasMetadataDisks ? "metadata disks" : null, DelayMs == 0 ? null : "delay",
     }.OfType<string>();
 
     public static Deployment Of(Random random)
@@ -34,6 +46,31 @@ internal sealed record Deployment(
         return new(
             hosts, disks, peer, random.Of("ext4", "ext4", "xfs", "btrfs"), peer == PeerRole.None && random.Chance(60),
             random.Chance(25), engine, engine is not null && random.Chance(30), random.Chance(12));
+    }
+
+    /// <summary>Adds size and distance to some deployments.</summary>
+    public Deployment Burdened(Random random)
+    {
+        Deployment chosen = this;
+        if (Hosts == 1 && random.Chance(35))
+        {
+            // A standby would take minutes to receive the delete markers.
+            bool hasStandby = random.Chance(55);
+            chosen = this with
+            {
+                Disks = 1,
+                HasSmallDisks = false,
+                HasLittleMemory = random.Chance(40),
+                Peer = hasStandby ? PeerRole.Standby : Peer == PeerRole.Standby ? PeerRole.None : Peer,
+                Ballast = hasStandby ? BallastKind.Settings : BallastKind.SettingsAndMarkers,
+            };
+        }
+
+        return chosen with
+        {
+            HasMetadataDisks = Hosts > 1 && random.Chance(35),
+            DelayMs = (Hosts > 1 || chosen.Peer != PeerRole.None) && random.Chance(20) ? random.Next(40, 81) : 0,
+        };
     }
 
     public override string ToString() => $"{Hosts} x {Disks} disks, {string.Join(", ", Features.Skip(2))}";
@@ -62,6 +99,10 @@ internal sealed record Plan(long Seed, Deployment Deployment, IReadOnlyList<Step
             // The release of 2023 wants 2 GiB of free space for an upload of unknown size.
             string release = random.Of(MinioLayout.Newest, deployment.HasSmallDisks ? MinioLayout.Newest : MinioLayout.Of2023);
             deployment = deployment with { Minio = release, Upgrades = false };
+        }
+        else
+        {
+            deployment = deployment.Burdened(Seeded.From(seed, -3));
         }
 
         int share = random.Of(30, 50, 70), count = random.Of(80, 140, 200);

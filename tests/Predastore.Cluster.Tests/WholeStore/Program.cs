@@ -9,10 +9,11 @@ internal static class Program
 {
     private const int Replays = 3;
 
-    private static readonly string Results = Environment.GetEnvironmentVariable("WHOLE_STORE_RESULTS")!;
-
     // About what the start of a run and its last checks each take.
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(25);
+
+    /// <summary>The directory of this series of seeds.</summary>
+    public static string Results => Path.GetFullPath(Environment.GetEnvironmentVariable("WHOLE_STORE_RESULTS")!);
 
     public static async Task<int> Main()
     {

@@ -149,6 +149,8 @@ internal sealed class Run
         await Machines.SetUpAsync();
         if (Deployment.Minio is not null)
             await MinioWrites.FillDrivesAsync(this);
+        if (Deployment.Ballast != BallastKind.None)
+            await Ballast.CopyAsync(this);
         await Task.WhenAll(new[] { Gateway, Peer }.OfType<Gateway>().Select(async gateway =>
         {
             foreach (Member host in gateway.Site.Hosts)
@@ -156,10 +158,7 @@ internal sealed class Run
             if (gateway.Site.ImportsMinio)
                 await TakeoverSteps.BeginAsync(this);
             await gateway.HealAsync();
-            await Finding.UnlessWithinAsync(60, "a new store does not raise its feature level", async ()
-                => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
-                    ? $"{status}"
-                    : null);
+            await gateway.AwaitFeatureLevelAsync();
             await gateway.AdminAsync("public-access set --acls honour");
             await gateway.CommandAsync(
                 "admin", "master-key", "confirm-saved", "--file", await BackupSteps.SaveKeyAsync(this, gateway));

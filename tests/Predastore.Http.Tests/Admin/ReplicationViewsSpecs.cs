@@ -25,6 +25,35 @@ public sealed class ReplicationViewsSpecs
     };
 
     [Fact]
+    public void Summary_should_report_the_same_as_all_streams_of_a_site()
+    {
+        ReplicationStreamRow[] streams =
+            [.. Links.Values.Select(stream => new ReplicationStreamRow(stream) { Remote = "b", Site = true, Sent = 3 })];
+        var summary = new ReplicationPage
+        {
+            Links = { streams.Where(stream => stream.Checked is null) },
+            SiteTotals = { ["b"] = streams.Aggregate(new StreamTotals(), (totals, stream) => totals.Add(stream)) },
+        };
+        var inbound = new InboundStreamRow { KeyId = "1" };
+
+        ReplicationReport all = Report(new() { Links = { streams } }, new() { InboundStreams = { inbound, inbound } });
+
+        Assert.Equivalent(all, Report(summary, new() { SiteInbound = { ["1"] = 2 } }), strict: true);
+        Assert.Equal((9, 27, 3, 2), (all.Outgoing[0].Buckets, all.Outgoing[0].Sent, all.Outgoing[0].Compared!.Left,
+            all.Incoming[0].Buckets));
+
+        static ReplicationReport Report(ReplicationPage outgoing, ReplicationPage incoming)
+        {
+            var rows = new ReplicationRows(NowMs, new ReplicationChoice());
+            incoming.Keys.Add(new ReplicationKeyRow { Id = "1", Site = true });
+            rows.Take(new QueryResult { Links = outgoing });
+            rows.Take(new QueryResult { Site = new() { Row = new() { Role = SiteRole.SiteStandby, HeardMs = NowMs } } });
+            rows.Take(new QueryResult { Links = incoming });
+            return ReplicationViews.Sums(rows);
+        }
+    }
+
+    [Fact]
     public void Time_of_a_source_beyond_the_calendar_should_not_break_the_status()
     {
         var rows = new ReplicationRows(NowMs, new ReplicationChoice());
@@ -116,7 +145,7 @@ public sealed class ReplicationViewsSpecs
 
         ReplicationReport sums = ReplicationViews.Sums(rows);
 
-        Assert.Equal(3, Assert.Single(ReplicationViews.Groups(rows, sumsSite: true)).Length);
+        Assert.Equal(3, Assert.Single(ReplicationViews.Groups(rows, sumsSite: true)).Streams.Length);
         Assert.Equal(new ReplicationSite("primary", 2, "", DateTimeOffset.FromUnixTimeMilliseconds(NowMs - 5000)), sums.Site);
         Assert.Equal((sums.Site!.CompleteUntil, 5.0), (sums.Outgoing[0].CompleteUntil, sums.Outgoing[0].LagSeconds));
         Assert.Empty(sums.Incoming);

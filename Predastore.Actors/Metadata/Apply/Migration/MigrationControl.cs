@@ -23,9 +23,6 @@ internal sealed class MigrationControl(
         if (!bucket.HasAliases)
             return;
 
-        // A standby can drop a bucket whose migration has not ended.
-        if (rows.FeatureLevel >= Feature.NameIndex)
-            rows.Delete(NameIndex.KeyOfMigration(bucket.Id));
         byte[] tables =
         [
             KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,

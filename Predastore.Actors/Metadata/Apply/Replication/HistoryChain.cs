@@ -9,7 +9,7 @@ namespace Predastore.Actors.Metadata.Apply.Replication;
 /// one that the target has confirmed, so a target that holds none of them proves that one end has lost history. Without a
 /// <see cref="TokenWindow"/> that is one nonce. A late or repeated step changes nothing.
 /// </summary>
-internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
+internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs, Action<StoreTask> startTask)
 {
     private const int SourcesOfKeyMax = 256;
 
@@ -173,18 +173,10 @@ internal sealed class HistoryChain(MetadataWriter rows, ulong index, long nowMs)
     private void Resend(HistoryRow row)
     {
         row.ResentIndex = index;
-        foreach (ReplicationStreamRow stream in rows.Streams())
-        {
-            if (stream.State != ReplicationStreamState.Active || !UsesKey(stream.Remote))
-                continue;
-            stream.RestartScan();
-            rows.PutStream(stream);
-        }
+        startTask(new StoreTask { Kind = StoreTaskKind.ScanStreamsOfKey, Name = row.Token.KeyId });
 
         // From now on the other site counts as restored, which rules out a switchover.
-        if (rows.Site() is { } site && UsesKey(site.Remote))
+        if (rows.Site() is { } site && rows.Remote(site.Remote)?.KeyId == row.Token.KeyId)
             rows.Put(KeySchema.Site, new SiteRow(site) { PeerOrigin = 0 });
-
-        bool UsesKey(string remote) => rows.Remote(remote)?.KeyId == row.Token.KeyId;
     }
 }

@@ -18,13 +18,10 @@ internal static class NewChainRescan
     }
 
     /// <summary>A remote has got another key.</summary>
-    public static void AfterNewKey(MetadataReader rows, StreamCache streams, string remote)
+    public static void AfterNewKey(MetadataReader rows, StreamCache streams, ReplicationStreamRow stored, string remote)
     {
-        foreach (ReplicationStreamRow stream in rows.ByName.StreamsOfRules())
-        {
-            if (stream.Remote == remote && ReliesOnChain(rows, stream))
-                streams.Get(stream.Id).RestartScan();
-        }
+        if (stored.Remote == remote && ReliesOnChain(rows, stored))
+            streams.Get(stored.Id).RestartScan();
     }
 
     // A third-party S3 target has no chain, and might store each version a second time.

@@ -14,28 +14,32 @@ internal static class PublicAclRescan
             && context.HasFeature(Feature.Admission);
 
     /// <summary>Call it with the rows as the successful command has left them.</summary>
-    public static void Run(ApplyContext context, StreamCache streams, CommandResult result)
+    public static void Start(ApplyContext context, StreamCache streams, CommandResult result)
     {
-        MetadataWriter rows = context.Rows;
-        foreach (BucketRow bucket in AffectsAllBuckets(context.Command) ? ReplicatedBuckets(rows) : [result.Bucket])
+        if (AffectsAllBuckets(context.Command))
         {
-            // Third-party S3 targets get no ACLs.
-            foreach (BucketLink link in bucket.Links.Where(link => !link.Site && rows.Remote(link.Remote) is { Merges: true }))
-            {
-                ReplicationStreamRow stream = streams.Get(link.Id);
-                bool areAclsVoid = rows.AccessOf(bucket).VoidsPublicAcls;
-                if (areAclsVoid && stream is { AclsVoid: false, Changes: > 0 })
-                    stream.RestartScan();
-                stream.AclsVoid = areAclsVoid;
-            }
+            context.Core.StartTask(new StoreTask { Kind = StoreTaskKind.VoidAcls });
+            return;
         }
+
+        foreach (BucketLink link in result.Bucket.Links)
+            Run(context.Rows, streams, result.Bucket, link);
+    }
+
+    public static void Run(MetadataReader rows, StreamCache streams, BucketRow bucket, BucketLink link)
+    {
+        // Third-party S3 targets get no ACLs.
+        if (link.Site || rows.Remote(link.Remote) is not { Merges: true })
+            return;
+        ReplicationStreamRow stream = streams.Get(link.Id);
+        bool areAclsVoid = rows.AccessOf(bucket).VoidsPublicAcls;
+        if (areAclsVoid && stream is { AclsVoid: false, Changes: > 0 })
+            stream.RestartScan();
+        stream.AclsVoid = areAclsVoid;
     }
 
     // The settings of an account or of the whole store apply to many buckets.
     private static bool AffectsAllBuckets(Command command) => command.RaiseLevel is not null
         || (command.ChangeIdentities is { } change && (change.Puts.Any(row => row.Kind == IdentityType.IdentitySettings)
             || change.Deletes.Any(name => name.Kind == IdentityType.IdentitySettings)));
-
-    private static IEnumerable<BucketRow> ReplicatedBuckets(MetadataWriter rows)
-        => rows.ByName.StreamsOfRules().Select(stream => stream.BucketId).Distinct().Select(rows.Bucket).OfType<BucketRow>();
 }

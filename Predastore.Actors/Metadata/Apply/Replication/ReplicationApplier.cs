@@ -25,7 +25,7 @@ internal sealed class ReplicationApplier(ApplyContext context)
 
     private VersionMerger Merger => field ??= new VersionMerger(context, Inbound, Tracker);
 
-    private HistoryChain Chain => new(context.Rows, context.Index, context.TimeMs);
+    private HistoryChain Chain => new(context.Rows, context.Index, context.TimeMs, context.Core.StartTask);
 
     /// <summary>The origin of the bucket events that replication causes.</summary>
     public static EventOrigin NewEventOrigin() => new() { Principal = "replication" };
@@ -44,7 +44,7 @@ internal sealed class ReplicationApplier(ApplyContext context)
 
     public CommandResult Apply(ReplicationKeyRow key) => ReplicationKeyCommands.Put(context, key);
 
-    public CommandResult Apply(RemoveLinkKey remove) => ReplicationKeyCommands.Remove(context.Rows, Inbound, remove);
+    public CommandResult Apply(RemoveLinkKey remove) => ReplicationKeyCommands.Remove(context, remove);
 
     public CommandResult Apply(ChangeHistory change) => Chain.Apply(change);
 
@@ -97,7 +97,7 @@ internal sealed class ReplicationApplier(ApplyContext context)
     public void Commit(CommandResult result)
     {
         if (PublicAclRescan.IsNeededAfter(context))
-            PublicAclRescan.Run(context, Streams, result);
+            PublicAclRescan.Start(context, Streams, result);
         _streams?.Flush();
     }
 }

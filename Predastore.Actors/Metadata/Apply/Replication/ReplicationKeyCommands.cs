@@ -25,11 +25,12 @@ internal static class ReplicationKeyCommands
         return Ok();
     }
 
-    public static CommandResult Remove(MetadataWriter rows, InboundStreamTracker inbound, RemoveLinkKey remove)
+    public static CommandResult Remove(ApplyContext context, RemoveLinkKey remove)
     {
+        MetadataWriter rows = context.Rows;
         if (rows.ReplicationKey(remove.Id) is not { } key)
             return Refuse(ResultCode.ResultNotFound);
-        rows.InboundStreams().FindAll(stream => stream.KeyId == remove.Id).ForEach(inbound.Remove);
+        context.Core.StartTask(new StoreTask { Kind = StoreTaskKind.RemoveInboundOfKey, Name = remove.Id });
         HistoryChain.OnKeyRevoked(rows, key);
         rows.Delete(KeySchema.ReplicationKey(remove.Id));
         return Ok();

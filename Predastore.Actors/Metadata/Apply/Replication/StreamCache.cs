@@ -9,7 +9,6 @@ namespace Predastore.Actors.Metadata.Apply.Replication;
 internal sealed class StreamCache(MetadataWriter rows)
 {
     private readonly Dictionary<ulong, ReplicationStreamRow> _streams = [];
-    private List<ReplicationStreamRow>? _added;
 
     /// <summary>The row of a stream that exists, to be changed in place.</summary>
     public ReplicationStreamRow Get(ulong id)
@@ -19,19 +18,18 @@ internal sealed class StreamCache(MetadataWriter rows)
     public ReplicationStreamRow? SiteStreamOf(BucketRow? bucket)
         => bucket?.Links.FirstOrDefault(link => link.Site) is { } link ? Get(link.Id) : null;
 
-    public void Add(ReplicationStreamRow stream) => (_added ??= []).Add(_streams[stream.Id] = stream);
+    public void Add(ReplicationStreamRow stream) => _streams[stream.Id] = stream;
 
     public void Delete(ReplicationStreamRow stream)
     {
         _streams.Remove(stream.Id);
-        rows.DeleteStream(stream);
+        rows.Delete(KeySchema.Stream(stream.Id));
     }
 
-    // The order of the dictionary does not matter, because the overlay sorts.
+    // The order of the dictionary does not matter, because the overlay sorts, and the index only sums.
     public void Flush()
     {
         foreach (ReplicationStreamRow stream in _streams.Values)
             rows.PutStream(stream);
-        _added?.ForEach(stream => rows.IndexNames(stream, exists: _streams.ContainsKey(stream.Id)));
     }
 }

@@ -24,6 +24,8 @@ internal sealed class StreamUpdates(ApplyContext context, StreamCache streams, B
             return Refuse(ResultCode.ResultNotFound, "The bucket does not replicate there any more.");
         if (change.Remove && stored.Site)
             return InvalidState("This belongs to the standby site. End it with 's3d admin site leave'.");
+        if (change is { HasPaused: true, Paused: false } && _rows.Site() is { IsPausingAllStreams: true })
+            return Refuse(ResultCode.ResultConflict, "Replication is still being paused after a rollback. Try again.");
         ReplicationStreamRow stream = streams.Get(change.Link);
         if (stream.State == ReplicationStreamState.Removed)
             lifecycle.Sweep(stream, (int)Math.Min(change.Sweep, RowsPerCommandMax));

@@ -17,7 +17,7 @@ internal sealed class TargetSources(MetadataWriter rows)
         if (bucket.Links.Any(link => !link.Site && link.Remote == wanted.Remote && link.Target == wanted.Target))
             return null;
         RemoteRow remote = rows.Remote(wanted.Remote)!;
-        List<ReplicationStreamRow> draining = [.. rows.ByName.StreamsTo(wanted.Target)
+        List<ReplicationStreamRow> draining = [.. rows.Index.StreamsTo(wanted.Target)
             .Where(stream => stream.State == ReplicationStreamState.Draining && IsRival(stream.Remote, stream.Target))];
 
         // Rewind has brought the bucket back. Its old stream would delete the replicas that a new one sends.
@@ -33,7 +33,7 @@ internal sealed class TargetSources(MetadataWriter rows)
 
         // A standby gets the buckets of its primary, but not the claims. A deleted bucket has only a claim or a draining stream.
         bool isTaken = claims.Count > 0
-            || rows.ByName.BucketsTo(wanted.Target).Any(other => other.Id != bucket.Id
+            || rows.Index.BucketsTo(wanted.Target).Any(other => other.Id != bucket.Id
                 && other.Links.Concat(other.FormerLinks).Any(link => !link.Site && IsRival(link.Remote, link.Target)))
             || draining.Count > 0;
         if (!isTaken)

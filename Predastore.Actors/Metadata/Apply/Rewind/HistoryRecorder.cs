@@ -135,12 +135,10 @@ internal sealed class HistoryRecorder(ApplyContext context)
         return row.Remote is null;
     }
 
-    /// <summary>The buckets that are being migrated begin to record.</summary>
-    public void OnLevelRaised(uint level)
+    /// <summary>After the upgrade to <see cref="Feature.SafeMigrations"/>, a bucket that is being migrated begins to record.</summary>
+    public void RecordMigration(BucketRow bucket)
     {
-        if (level != Feature.SafeMigrations)
-            return;
-        foreach (BucketRow bucket in _rows.StoredBuckets().Where(bucket => bucket.Move is not null))
+        if (bucket.Move is not null)
             OnBucketChanged(bucket);
     }
 

@@ -23,6 +23,9 @@ internal sealed class RewindSettings(ApplyContext context)
             return Refuse(ResultCode.ResultInvalidArgument, "A rewind window is at most 365 days, and a lock needs a window.");
         if (set.BucketId == 0)
         {
+            // Otherwise some buckets would never get the lock of that default.
+            if (context.Rows.Site() is { IsSpreadingRewindDefault: true })
+                return Refuse(ResultCode.ResultConflict, "The last default has not reached all buckets yet. Try again.");
             SetDefault(set.Setting!, set.OverrideLock);
             return Ok();
         }
@@ -45,11 +48,15 @@ internal sealed class RewindSettings(ApplyContext context)
     public void SetDefault(RewindSetting setting, bool overridesLock)
     {
         Counters.DefaultSetting = setting;
-        foreach (BucketRow bucket in context.Rows.StoredBuckets())
-        {
-            if (CanHaveHistory(bucket) && _history.StateOf(bucket.Id) is not { HasOwnSetting: true })
-                Change(bucket, setting, isOwn: false, overridesLock);
-        }
+        context.Core.StartTask(
+            new StoreTask { Kind = overridesLock ? StoreTaskKind.InheritRewindDespiteLock : StoreTaskKind.InheritRewind });
+    }
+
+    /// <summary>Gives a bucket the default, unless it has a setting of its own.</summary>
+    public void Inherit(BucketRow bucket, bool overridesLock)
+    {
+        if (CanHaveHistory(bucket) && _history.StateOf(bucket.Id) is not { HasOwnSetting: true })
+            Change(bucket, Counters.DefaultSetting, isOwn: false, overridesLock);
     }
 
     public RewindRow Change(BucketRow bucket, RewindSetting wanted, bool isOwn, bool overridesLock)

@@ -30,7 +30,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
             return hasReport ? null : InvalidState("The other site is the standby already, so it has nothing to bring.");
         if (!hasReport)
         {
-            effects.Tasks.Add(SiteTaskKind.SiteTaskClearNotes);
+            effects.Tasks.Add(StoreTaskKind.ClearNotes);
             site.Noted.AddRange(new long[NoteKinds]);
         }
 
@@ -115,7 +115,7 @@ internal sealed class RejoinSteps(ApplyContext context, ReplicationApplier repli
         site.Settings ??= new SettingsMark { Series = context.NextStamp() };
         (site.Confirmed, site.Origin, site.PeerEra) = (site.Settings.Number, 0, site.Era);
         site.SetRole(SiteRole.SiteFormer, site.Era - 1, context.TimeMs);
-        effects.Tasks.Add(SiteTaskKind.SiteTaskResign);
+        effects.Tasks.Add(StoreTaskKind.Resign);
         return null;
     }
 

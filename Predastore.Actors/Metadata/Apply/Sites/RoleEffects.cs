@@ -1,14 +1,12 @@
-using static Predastore.Actors.Metadata.SiteTaskKind;
-
 namespace Predastore.Actors.Metadata.Apply.Sites;
 
 /// <summary>
 /// What a change of the role does to buckets and streams. Invariant: once its tasks are done, each bucket of a primary has a
 /// stream to the other site, and no bucket of a standby has any stream.
 /// </summary>
-internal sealed class RoleEffects(ApplyContext context, SiteTasks tasks)
+internal sealed class RoleEffects(ApplyContext context, StoreTasks tasks)
 {
-    public SiteTasks Tasks => tasks;
+    public StoreTasks Tasks => tasks;
 
     /// <summary>With <paramref name="scans"/>, all existing versions are offered to the other site.</summary>
     public void BecomePrimary(SiteRow site, ulong epoch, bool scans)
@@ -20,8 +18,8 @@ internal sealed class RoleEffects(ApplyContext context, SiteTasks tasks)
             site.Confirmed = site.Settings.Number;
         (site.Origin, site.LeadsFrom, site.Inbox) = (context.Rows.Counters().Origin, context.Index, null);
         site.SetRole(SiteRole.SitePrimary, epoch, context.TimeMs);
-        tasks.Add(SiteTaskClearStaged, SiteTaskClearBases, SiteTaskRemoveInbound);
-        tasks.Add(scans ? SiteTaskLeadAndScan : SiteTaskLead, SiteTaskResumeRules);
+        tasks.Add(StoreTaskKind.ClearStaged, StoreTaskKind.ClearBases, StoreTaskKind.RemoveInbound);
+        tasks.Add(scans ? StoreTaskKind.LeadAndScan : StoreTaskKind.Lead, StoreTaskKind.ResumeRules);
     }
 
     public void BecomeStandby(SiteRow site, SiteRole role, ulong epoch)
@@ -29,6 +27,6 @@ internal sealed class RoleEffects(ApplyContext context, SiteTasks tasks)
         site.SetRole(role, epoch, context.TimeMs);
         (site.Inbox, site.Whole, site.HeardMs, site.UntilMs) = (new SiteInbox(), false, context.TimeMs, 0);
         site.ScansAfterRejoin = false;
-        tasks.Add(SiteTaskFollow);
+        tasks.Add(StoreTaskKind.Follow);
     }
 }

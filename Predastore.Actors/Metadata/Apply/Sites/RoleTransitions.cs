@@ -140,6 +140,6 @@ internal sealed class RoleTransitions(ApplyContext context, RoleEffects effects,
     {
         site.SetRole(SiteRole.SiteFormer, site.Era, context.TimeMs);
         site.PeerEra = peerEpoch;
-        effects.Tasks.Add(SiteTaskKind.SiteTaskPauseStreams);
+        effects.Tasks.Add(StoreTaskKind.PauseStreams);
     }
 }

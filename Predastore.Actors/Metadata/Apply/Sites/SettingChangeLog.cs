@@ -67,16 +67,16 @@ internal sealed class SettingChangeLog(ApplyContext context)
     }
 
     /// <summary>Begins a new series that names all settings, for a standby whose state is not known.</summary>
-    public void BeginSeries(SiteRow site, SiteTasks tasks)
+    public void BeginSeries(SiteRow site, StoreTasks tasks)
     {
         Append(site, []);
-        tasks.Add(SiteTaskKind.SiteTaskNameIdentities, SiteTaskKind.SiteTaskNameBuckets, SiteTaskKind.SiteTaskNameQuotas);
+        tasks.Add(StoreTaskKind.NameIdentities, StoreTaskKind.NameBuckets, StoreTaskKind.NameQuotas);
         StampClock.Meet(_rows.Counters(), site.Settings.Series);
         (site.Settings.Series, site.Whole) = (context.NextStamp(), true);
     }
 
     /// <summary>The standby has applied the changes up to a mark. A mark of another series is ignored.</summary>
-    public void Confirm(SiteRow site, ConfirmSettings confirm, SiteTasks tasks)
+    public void Confirm(SiteRow site, ConfirmSettings confirm, StoreTasks tasks)
     {
         if (site.Follows || !site.Holds(confirm.Mark))
             return;

@@ -28,7 +28,7 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
         if (!piece.Part.IsEmpty)
             _rows.PutRaw(KeySchema.Staged(inbox.Pieces + inbox.OpenPieces++), piece.Part.ToByteArray());
         site.HeardMs = context.TimeMs;
-        if (piece.Ends && !page.Last && context.HasFeature(Feature.SiteTasks))
+        if (piece.Ends && !page.Last && context.HasFeature(Feature.StoreTasks))
             Condense(inbox);
         if (piece.Ends)
             (inbox.Pieces, inbox.OpenPieces, inbox.Staged.Number) = (inbox.Pieces + inbox.OpenPieces, 0, page.Until);

@@ -30,7 +30,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         var page = new SitePage { Row = site };
         if (change.StepCase == Step.Resume && site.Tasks.Count == 0)
             return new CommandResult { Site = page };
-        if (site.Tasks.Count > 0 && change.StepCase is not (Step.Resume or Step.Problem or Step.Sweep))
+        if (site.IsBusy && change.StepCase is not (Step.Resume or Step.Problem or Step.Sweep))
             return new CommandResult { Code = ResultCode.ResultConflict, Message = "The site is busy. Try again.", Site = page };
         if (change.StepCase is not (Step.Lead or Step.Follow or Step.Sweep or Step.Resume))
         {
@@ -48,11 +48,27 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         bool tookWrites = site.TakesWrites;
         if (ApplyStep(site, change) is { } refusal)
             return refusal;
-        site.AwaitsTasks = site.Tasks.Count > 0 && !tookWrites;
+        site.AwaitsTasks = site.IsBusy && !tookWrites;
         if (change.HasPeerLevel)
             site.PeerLevel = change.PeerLevel;
         Rows.Put(KeySchema.Site, site);
         return new CommandResult { Site = page };
+    }
+
+    /// <inheritdoc cref="IApplyCore.StartTask"/>
+    public void Start(StoreTask task)
+    {
+        // An equal task has not begun yet.
+        SiteRow site = Rows.Site() ?? new SiteRow();
+        if (site.Tasks.Contains(task))
+            return;
+
+        // The tasks of a site's step run only in the commands of the site, whose changes of buckets are not sent to the standby.
+        site.Tasks.Add(task);
+        if (site.Tasks.Count == 1)
+            new StoreTasks(context, replication, SuspendedRules, site).Resume();
+        if (site.Tasks.Count > 0)
+            Rows.Put(KeySchema.Site, site);
     }
 
     /// <summary>Null if the role of this site allows the command. Call it before each command.</summary>
@@ -123,7 +139,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
                 ChangeLog.Add(Setting.OfQuota(command.SetAccountQuota.Account));
                 break;
             case Op.PutRemote when Rows.Site() is { Role: SiteRole.SiteNone or SiteRole.SitePrimary }:
-                SuspendedRules.ResumeAll();
+                Start(new StoreTask { Kind = StoreTaskKind.ResumeRules });
                 break;
         }
 
@@ -149,7 +165,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
     {
         var dropped = new DroppedBuckets(context, replication, SuspendedRules);
         var settings = new SettingsWriter(context, dropped, SuspendedRules);
-        var tasks = new SiteTasks(context, replication, SuspendedRules, site);
+        var tasks = new StoreTasks(context, replication, SuspendedRules, site);
         var effects = new RoleEffects(context, tasks);
         var roles = new RoleTransitions(context, effects, site);
         var pairing = new SitePairing(context, effects, ChangeLog, site);

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
-using static Predastore.Actors.Metadata.SiteTaskKind;
 
 namespace Predastore.Actors.Metadata.Apply.Sites;
 
@@ -59,7 +58,7 @@ internal sealed class SitePairing(ApplyContext context, RoleEffects effects, Set
 
         // A standby that was restored may lack versions that it has acknowledged.
         if (standby.Origin != site.PeerOrigin || site.ScansAfterRejoin)
-            effects.Tasks.Add(SiteTaskScanStreams);
+            effects.Tasks.Add(StoreTaskKind.ScanStreams);
 
         // The standby accepts only a series above its own.
         if (standby.Staged?.Series is { } series)
@@ -70,7 +69,7 @@ internal sealed class SitePairing(ApplyContext context, RoleEffects effects, Set
         }
 
         (site.PeerOrigin, site.Rejoin, site.ScansAfterRejoin) = (standby.Origin, RejoinPhase.RejoinNone, false);
-        effects.Tasks.Add(SiteTaskClearBases, SiteTaskRemoveInbound);
+        effects.Tasks.Add(StoreTaskKind.ClearBases, StoreTaskKind.RemoveInbound);
         changeLog.BeginSeries(site, effects.Tasks);
         site.SetProblem("", context.TimeMs);
         return null;
@@ -81,14 +80,14 @@ internal sealed class SitePairing(ApplyContext context, RoleEffects effects, Set
     {
         if (site.Role == SiteRole.SiteNone)
             return _rows.Site() is null ? InvalidState("This cluster has no second site.") : null;
-        effects.Tasks.Add(SiteTaskRemoveStreams);
+        effects.Tasks.Add(StoreTaskKind.RemoveStreams);
         effects.Tasks.TruncateChanges(ulong.MaxValue);
-        effects.Tasks.Add(SiteTaskRemoveInbound, SiteTaskClearStaged);
+        effects.Tasks.Add(StoreTaskKind.RemoveInbound, StoreTaskKind.ClearStaged);
         site.SetRole(SiteRole.SiteNone, epoch: 0, context.TimeMs);
         (site.Remote, site.PeerCluster, site.PeerEra, site.PeerLevel) = ("", ByteString.Empty, 0, 0);
         (site.Settings, site.Confirmed, site.Whole, site.Inbox, site.UntilMs) = (null, 0, false, null, 0);
         site.Noted.Clear();
-        effects.Tasks.Add(SiteTaskClearNotes, SiteTaskClearBases, SiteTaskResumeRules);
+        effects.Tasks.Add(StoreTaskKind.ClearNotes, StoreTaskKind.ClearBases, StoreTaskKind.ResumeRules);
         if (context.HasFeature(Feature.PairSessionsEnd))
             settings.RemoveSessionKey();
         return null;

@@ -22,14 +22,7 @@ internal sealed class SuspendedRules(ApplyContext context, ReplicationApplier re
             _rows.Delete(key);
     }
 
-    /// <summary>Starts a stream for each suspended rule whose remote this site permits.</summary>
-    public void ResumeAll()
-    {
-        foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable]))
-            Resume(key, value);
-    }
-
-    /// <summary>The same for the row of one bucket.</summary>
+    /// <summary>Starts a stream for each rule in the row of a bucket whose remote this site permits.</summary>
     public void Resume(byte[] key, byte[] value)
     {
         BucketRow bucket = _rows.Bucket(BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1)))!;

@@ -36,9 +36,11 @@ internal static class Ending
 
     private static async Task RequireSpaceAsync(Run run)
     {
-        foreach (System.Xml.Linq.XElement name in (await run.Gateway.MustAsync(new Request("GET", ""))).All("Name"))
-            await BucketSteps.RemoveAsync(run, name.Value);
-        foreach (JsonNode bucket in (await run.Gateway.ReadAdminAsync("rewind/status"))["buckets"].Items())
+        Response buckets = await run.Gateway.MustAsync(new Request("GET", ""));
+        foreach (string name in buckets.All("Name").Select(name => name.Value).Where(name => !Ballast.Has(name)))
+            await BucketSteps.RemoveAsync(run, name);
+        foreach (JsonNode bucket in (await run.Gateway.ReadAdminAsync("rewind/status"))["buckets"].Items()
+            .Where(bucket => !Ballast.Has((string)bucket["name"]!) || (long)bucket["versions"]! > 0))
             await run.Gateway.AdminAsync($"rewind purge --bucket-id {bucket["id"]} --yes");
         await Finding.UnlessWithinAsync(Health.HealSeconds, "deleted data keeps its space", async () =>
         {
@@ -61,9 +63,11 @@ internal static class Ending
         await Task.WhenAll(site.Hosts.SelectMany(host => host.Drives).Select(run.Machines.Drives.ReplaceAsync));
         foreach ((Member host, int node) in site.Hosts.Zip(nodes))
         {
+            if (run.Machines.MetadataDisk(host.Number) is { } disk)
+                await run.Machines.ShellAsync($"find {disk} -mindepth 1 -delete");
             await BackupSteps.OfflineAsync(run, host,
             [
-                "recover", .. site.Directories(host), "--from", site.Repository, .. key, "--yes",
+                "recover", .. site.Directories(host), .. site.MetadataFlags(host), "--from", site.Repository, .. key, "--yes",
                 .. site.IsCluster ? ["--node", $"{node}"] : Array.Empty<string>(),
             ]);
         }

@@ -40,6 +40,12 @@ internal static class Health
 
     public static Task ReadyAsync(this Gateway gateway) => Task.WhenAll(gateway.Site.Hosts.Select(gateway.ReadyAsync));
 
+    public static Task AwaitFeatureLevelAsync(this Gateway gateway)
+        => Finding.UnlessWithinAsync(60, "a new store does not raise its feature level", async ()
+            => await gateway.ReadAdminAsync("upgrade/status") is var status && (bool?)status["canFinish"] == true
+                ? $"{status}"
+                : null);
+
     public static Request ProbeUpload(string key) => new("PUT", Racers.Bucket, key) { Body = ProbeBody };
 
     /// <summary>A host must not keep saying that all is well while its requests fail, nor the reverse.</summary>

@@ -1,11 +1,15 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Predastore.Cluster.Tests.Harness;
 
 namespace Predastore.Cluster.Tests.WholeStore.Client;
 
 /// <summary>Signs each request and sends it once. Thread-safe.</summary>
-internal sealed class Connections(string? caFile, bool usesHttp2) : IDisposable
+/// <param name="caFile">What it trusts.</param>
+/// <param name="usesHttp2">False for HTTP/1.1.</param>
+/// <param name="connected">Holds a new connection back, before it has sent anything.</param>
+internal sealed class Connections(string? caFile, bool usesHttp2, Func<Task>? connected = null) : IDisposable
 {
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
@@ -14,6 +18,7 @@ internal sealed class Connections(string? caFile, bool usesHttp2) : IDisposable
         SslOptions = { CertificateChainPolicy = caFile is null ? null : TrustedHttp.Trust(caFile) },
         PooledConnectionIdleTimeout = TimeSpan.FromSeconds(20),
         EnableMultipleHttp2Connections = true,
+        ConnectCallback = connected is null ? null : (context, cancel) => ConnectAsync(context.DnsEndPoint, connected, cancel),
         UseProxy = false,
         AllowAutoRedirect = false,
     })
@@ -59,6 +64,14 @@ internal sealed class Connections(string? caFile, bool usesHttp2) : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
+
+    private static async ValueTask<Stream> ConnectAsync(EndPoint server, Func<Task> connected, CancellationToken cancel)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        await socket.ConnectAsync(server, cancel);
+        await connected();
+        return new NetworkStream(socket, ownsSocket: true);
+    }
 
     // A slow copy or completion starts its response with 200.
     private static bool EndsWithError(Request request, Response response)

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using Predastore.Cluster.Tests.Formation;
 using Predastore.Cluster.Tests.Hardware;
 using Predastore.Cluster.Tests.Harness;
+using Predastore.Cluster.Tests.Links;
 using Predastore.Cluster.Tests.WholeStore.Client;
 
 namespace Predastore.Cluster.Tests.WholeStore.Servers;
@@ -13,9 +14,12 @@ internal sealed class Machines : IAsyncDisposable
 {
     public const int HostsMax = 9, SpareDrives = 4;
 
+    private const long MetadataDiskBytes = 400 << 20;
+
     private static int _networks;
 
     private readonly Deployment _deployment;
+    private readonly List<PacketDelay> _delays = [];
     private int _drivesTaken;
 
     private Machines(Deployment deployment, BridgedHosts network)
@@ -51,10 +55,32 @@ internal sealed class Machines : IAsyncDisposable
 
     public async Task SetUpAsync()
     {
-        await File.WriteAllTextAsync(Hosts.PathOf("tuning.conf"), "predastore.slow { disk-latency = 2s, node-latency = 2s }");
+        await File.WriteAllLinesAsync(Hosts.PathOf("tuning.conf"),
+        [
+            "predastore.slow { disk-latency = 2s, node-latency = 2s }",
+            _deployment.HasMetadataDisks ? "predastore.raft-history.bytes-max = 0" : "",
+        ]);
         Assert.True(await Drives.CompileAsync(Hosts.PathOf("baddrive.so")), "The drive faults need a C compiler.");
         Assert.Null(await Drives.MountAsync());
+        foreach (string disk in Enumerable.Range(1, HostsMax).Select(MetadataDisk).OfType<string>())
+            await ShellAsync($"mkdir {disk}; mount -t tmpfs -o size={MetadataDiskBytes} metadata {disk}");
+        if (_deployment.DelayMs == 0)
+            return;
+        string relay = Hosts.PathOf("delay");
+        Assert.True(await PacketDelay.CompileAsync(relay), "The delay needs a C compiler.");
+        foreach (int host in Enumerable.Range(1, HostsMax))
+        {
+            _delays.Add(await PacketDelay.StartAsync(
+                relay, await Network.EnterAsync(host), Address(host), $"{Address(0)}/28", _deployment.DelayMs / 2));
+        }
     }
+
+    /// <summary>Null if the host keeps its metadata on its drives, as the peer always does.</summary>
+    public string? MetadataDisk(int host)
+        => _deployment.HasMetadataDisks && host < HostsMax ? Hosts.PathOf($"drives/metadata{host}") : null;
+
+    public Task ResizeMetadataDiskAsync(int host, long bytes = MetadataDiskBytes)
+        => ShellAsync($"mount -o remount,size={bytes} {MetadataDisk(host)}");
 
     /// <summary>The command prefix that runs a program on a host.</summary>
     public async Task<string[]> EnterAsync(int host)
@@ -65,6 +91,7 @@ internal sealed class Machines : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Connections.Dispose();
+        _delays.ForEach(delay => delay.Dispose());
         Drives.Dispose();
         return Network.DisposeAsync();
     }

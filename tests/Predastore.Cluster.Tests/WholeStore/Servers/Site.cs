@@ -66,6 +66,9 @@ internal sealed class Site
 
     public string[] Directories(Member host) => [.. host.Drives.Select(_machines.Drives.PathOf)];
 
+    /// <summary>For its server, and for a recovery.</summary>
+    public string[] MetadataFlags(Member host) => _machines.MetadataDisk(host.Number) is { } disk ? ["--metadata-dir", disk] : [];
+
     public async Task StartAsync(Member host)
     {
         string[] disks = !IsCluster ? Directories(host)
@@ -75,7 +78,8 @@ internal sealed class Site
         Dictionary<string, string> variables = Variables();
         if (_deployment.HasLittleMemory)
             variables["DOTNET_GCTotalPhysicalMemory"] = "10000000";
-        string[] line = ["server", .. disks, .. tls, .. Options, "--console-address", "off", "--stop-grace", "0"];
+        string[] line =
+            ["server", .. disks, .. MetadataFlags(host), .. tls, .. Options, "--console-address", "off", "--stop-grace", "0"];
         if (ImportsMinio && host.IsFounder)
         {
             line = [.. line, TakeoverLab.Flag];

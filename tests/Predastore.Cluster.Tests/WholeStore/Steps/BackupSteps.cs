@@ -112,7 +112,7 @@ internal static class BackupSteps
         if (!run.Site.IsCluster)
             await run.Machines.ShellAsync(
                 string.Concat(directories.Select(one => $"cd {one}/_predastore; rm -rf node-1/db disk/metadata; ")));
-        await OfflineAsync(run, host, ["recover", .. directories, "--yes"]);
+        await OfflineAsync(run, host, ["recover", .. directories, .. run.Site.MetadataFlags(host), "--yes"]);
         run.Model.Moments.Clear();
         await ResumeAsync(run);
         await run.Gateway.AdminAsync("recovery release-shards --yes");

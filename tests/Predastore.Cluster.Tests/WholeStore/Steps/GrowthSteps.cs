@@ -50,7 +50,7 @@ internal static class GrowthSteps
         return true;
     }
 
-    private static async Task RestartAsync(Gateway gateway, Member host)
+    public static async Task RestartAsync(Gateway gateway, Member host)
     {
         gateway.Site.Trouble.Disturb();
         gateway.Site.Trouble.Victim = (host, 0);
@@ -100,6 +100,8 @@ internal static class GrowthSteps
             site.Hosts.Remove(last);
             await run.Gateway.AdminAsync($"node remove --node {node} --timeout 45 --allow-reduced-redundancy");
             await site.StopAsync(last, isOrderly: false);
+            if (run.Machines.MetadataDisk(last.Number) is { } disk)
+                await run.Machines.ShellAsync($"find {disk} -mindepth 1 -delete");
         }
         else
         {

@@ -14,17 +14,17 @@ internal static class LoadSteps
     [
         new("many parts", 1, ManyPartsAsync)
         {
-            NeedsHealth = true, Seconds = 20, Percent = 20, Fits = one => one.Peer == PeerRole.None,
+            NeedsHealth = true, Seconds = 20, Percent = 20, Fits = one => one is { Peer: PeerRole.None, DelayMs: 0 },
         },
         new("burst", 1, BurstAsync) { NeedsHealth = true, Seconds = 15, Percent = 25 },
         new("overwrite flood", 1, FloodAsync) { NeedsHealth = true, Seconds = 30, Percent = 35, Fits = one => one.HasSmallDisks },
         new("fill the store", 1, FillAsync) { NeedsHealth = true, Seconds = 30, Percent = 35, Fits = one => one.HasSmallDisks },
     ];
 
-    private static Task EachAsync(int count, int clients, Func<int, Task> work) => Parallel.ForAsync(
+    public static Task EachAsync(int count, int clients, Func<int, Task> work) => Parallel.ForAsync(
         0, count, new ParallelOptions { MaxDegreeOfParallelism = clients }, async (number, _) => await work(number));
 
-    private static Request Put(string bucket, string key, byte[] body)
+    public static Request Put(string bucket, string key, byte[] body)
         => new("PUT", bucket, key) { Body = body, PayloadHash = Signature.Unsigned };
 
     private static async Task<long> UsableBytesAsync(Run run)

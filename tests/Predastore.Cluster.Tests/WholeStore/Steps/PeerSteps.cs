@@ -204,10 +204,11 @@ internal static class PeerSteps
         return (new("GET", bucket) { Caller = key }, () => AccessSteps.ChangeAsync(run, run.Gateway, action, parameters));
     }
 
-    private static Task AwaitStandbyAsync(Run run)
+    /// <summary>Waits until the recovery point of the standby has passed the present.</summary>
+    public static Task AwaitStandbyAsync(Run run, int seconds = 330, string failure = "the peer does not catch up")
     {
         DateTime lastWrite = DateTime.UtcNow;
-        return Finding.UnlessWithinAsync(330, "the peer does not catch up", async ()
+        return Finding.UnlessWithinAsync(seconds, failure, async ()
             => await run.Peer!.ReadAdminAsync("site/status") is var status && (DateTimeOffset?)status["completeUntil"] > lastWrite
                 ? null : status.ToJsonString());
     }

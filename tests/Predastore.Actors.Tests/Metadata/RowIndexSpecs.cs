@@ -8,13 +8,13 @@ using Predastore.Testing.Disk;
 namespace Predastore.Actors.Tests.Metadata;
 
 /// <summary>Two owners have buckets whose names alternate, and rewind keeps one that was deleted.</summary>
-public sealed class NameIndexSpecs : IDisposable
+public sealed class RowIndexSpecs : IDisposable
 {
     private static readonly string[] Mine = ["aa", "de", "delta", "zz"];
 
     private readonly Bench _bench = new();
 
-    public NameIndexSpecs()
+    public RowIndexSpecs()
     {
         _bench.RaiseTo(6);
         _bench.Must(new() { ChangeRewind = new() { Set = new() { Setting = new() { KeepSeconds = 3600 } } } });
@@ -56,7 +56,7 @@ public sealed class NameIndexSpecs : IDisposable
         using IKvCursor cursor = sound.Cursor();
         for (cursor.Seek([]); cursor.Valid; cursor.Next())
         {
-            if (cursor.Key[0] != KeySchema.NameIndexTable)
+            if (cursor.Key[0] != KeySchema.IndexTable)
                 damaged.Write(new KvBatch().Put(cursor.Key.ToArray(), cursor.Value.ToArray()), sync: false);
         }
 
