@@ -117,7 +117,8 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
                 stream => stream.RestartScan()),
             Kind.PauseAllStreams => EachStream(_ => true, stream => HistoryFork.Pause(_rows, stream)),
             Kind.RecordMigrations => EachStoredBucket(context.Rewind.RecordMigration),
-            Kind.VoidAcls => EachOfRules(VoidAcls),
+            Kind.VoidAcls => EachOfRules(stream => VoidAcls(stream, isUnsure: false)),
+            Kind.VoidAclsAgain => EachOfRules(stream => VoidAcls(stream, isUnsure: name.Length == 0 || stream.Owner == name)),
             Kind.ScanRulesOfRemote => EachOfRules(stream => NewChainRescan.AfterNewKey(_rows, replication.Streams, stream, name)),
             Kind.RemoveInboundOfKey => new(_rows.Index.InboundStreamsOf(name, from), (_, value) => RemoveInbound(value, name)),
             Kind.InheritRewind or Kind.InheritRewindDespiteLock => EachStoredBucket(
@@ -165,10 +166,10 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
 
     private void Delete(byte[] key, byte[] value) => _rows.Delete(key);
 
-    private void VoidAcls(ReplicationStreamRow stream)
+    private void VoidAcls(ReplicationStreamRow stream, bool isUnsure)
     {
         if (ReadBucket(stream.BucketId) is { } bucket && bucket.LinkOf(stream) is { } link)
-            PublicAclRescan.Run(_rows, replication.Streams, bucket, link);
+            PublicAclRescan.Run(_rows, replication.Streams, bucket, link, isUnsure);
     }
 
     private void RemoveInbound(byte[] value, string keyId)

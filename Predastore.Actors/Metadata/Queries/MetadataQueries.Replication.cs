@@ -40,8 +40,17 @@ public sealed partial class MetadataQueries
 
     private void DescribeRules(ReplicationPage page)
     {
+        SiteRow site = _rows.Site() ?? new SiteRow();
         foreach (ReplicationStreamRow stream in page.Links.Where(stream => !stream.Site))
         {
+            // The status must not call a stream current that a task has yet to pause or to scan.
+            stream.Paused |= site.IsPausingAllStreams;
+            stream.Scanning |= site.Tasks.Any(task => task.Kind switch
+            {
+                StoreTaskKind.ScanRulesOfRemote => task.Name == stream.Remote,
+                StoreTaskKind.ScanStreamsOfKey => page.Remotes.Any(one => one.Name == stream.Remote && one.KeyId == task.Name),
+                _ => false,
+            });
             if (_rows.SourceOf(stream)?.LinkOf(stream) is not { } link)
                 continue;
             if (link.Rules.Count == 0)

@@ -28,8 +28,10 @@ internal static class Ballast
             batch.Put(cursor.Key.ToArray(), cursor.Value.ToArray());
         if (rows.Cluster() is { } cluster)
             batch.Put(KeySchema.Cluster, new ClusterRow(cluster) { FeatureLevel = level }.ToByteArray());
-        if (rows.Counters() is { Origin: 0 } counters)
-            batch.Put(KeySchema.Counters, new Counters(counters) { Origin = 1 }.ToByteArray());
+        Counters counters = rows.Counters();
+        counters.Origin = Math.Max(counters.Origin, 1);
+        counters.Rewind ??= new RewindCounters { DefaultSetting = new(), Clock = new() };
+        batch.Put(KeySchema.Counters, counters.ToByteArray());
         return rows.Index.Compute().Aggregate(batch, (all, row) => all.Put(row.Key, row.Value));
     }
 

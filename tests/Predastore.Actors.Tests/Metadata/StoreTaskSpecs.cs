@@ -59,6 +59,20 @@ public sealed class StoreTaskSpecs : SitePairSpecs
     }
 
     [Fact]
+    public async Task Override_of_the_default_should_not_end_the_lock_of_a_bucket_that_inherits_later()
+    {
+        await UpgradeAsync();
+        ulong id = East.Bucket(Last)!.Id;
+        SetDefault(seconds: 3600, isLocked: true, bucket: id);
+        East.Must(new Command { ChangeRewind = new() { Set = new() { Setting = new(), OverrideLock = true } } });
+
+        Assert.Equal(ResultCode.ResultConflict, East.Store.Run(new() { ChangeRewind = new() { Set = new() { BucketId = id } } }).Code);
+        Finish();
+
+        Assert.Equal(1, Rewind().Buckets);
+    }
+
+    [Fact]
     public async Task Totals_should_find_the_shortest_window_without_reading_all_buckets()
     {
         await UpgradeAsync();
@@ -95,14 +109,16 @@ public sealed class StoreTaskSpecs : SitePairSpecs
     {
         await UpgradeAsync();
         ulong last = East.Bucket(Last)!.Links[0].Id;
+        East.Put(Last, "key", "sent by the forgotten history");
         East.Must(new Command { MarkRollback = new() { IfOrigin = East.Bench.Counters().Origin, Origin = 77, Reason = "old" } });
 
         Assert.Contains(Streams(new ListLinks { Bucket = Last }), stream => !stream.Paused);
         Assert.True(East.Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = last } }).Links.Links[0].Paused);
         Assert.Equal(ResultCode.ResultConflict, East.Store.Run(new() { ChangeLink = new() { Link = last, Paused = false } }).Code);
+        East.Must(new Command { DeleteVersions = new() { Bucket = Last, Items = { new DeleteItem { Key = "key" } } } });
         Finish();
 
-        Assert.Equal(Buckets, Streams(new ListLinks()).Count(stream => stream.Paused));
+        Assert.Equal((Buckets, 1), (Streams(new ListLinks()).Count(stream => stream.Paused), East.View.Progress.Backlog));
     }
 
     private async Task JoinAsync()

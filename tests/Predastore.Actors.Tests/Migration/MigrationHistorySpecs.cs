@@ -111,6 +111,24 @@ public sealed class MigrationHistorySpecs : HistoryBench
 
     private static StartRestore Undelete() => new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
 
+    [Fact]
+    public void Restore_should_wait_until_the_upgrade_has_made_the_bucket_record()
+    {
+        MigrationDriver migration = Start(last: 6);
+        migration.CutOver(A);
+        Put(migration.Bucket, "new=1");
+        for (int number = 0; number < 1100; number++)
+            Run(new() { CreateBucket = new() { Name = $"other-{number}", Owner = "me" } });
+        Run(new() { RaiseLevel = new() { Level = Feature.SafeMigrations } });
+        var point = new RewindPoint { Bucket = "b", BeforeChange = StateOf(migration.Bucket).GapFrom };
+
+        Change(new() { Restore = new() { Mode = RestoreMode.Exact, Point = point } }, ResultCode.ResultInvalidState);
+        while (Bench.Ask(new() { GetSite = new() }).Site.Row is not null)
+            Assert.Equal(ResultCode.ResultOk, Bench.Execute(Command.ResumeTasks()).Code);
+
+        Assert.False(StateOf(migration.Bucket).IsMigrating);
+    }
+
     private MigrationDriver Start(uint last = FeatureLevels.Max)
     {
         for (uint level = Feature.Rewind + 1; level <= last; level++)

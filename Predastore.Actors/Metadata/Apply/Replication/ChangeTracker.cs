@@ -63,7 +63,9 @@ internal sealed class ChangeTracker(ApplyContext context, StreamCache streams, B
         {
             ReplicationStreamRow stream = streams.Get(link.Id);
             BacklogEntry? entry = backlog.Find(stream, row);
-            bool wasNeverSent = entry is not null && entry.IsUnknownToTarget(stream);
+
+            // After a rollback, the forgotten part of the history may have sent it.
+            bool wasNeverSent = entry?.IsUnknownToTarget(stream) == true && _rows.Site() is not { IsPausingAllStreams: true };
 
             // A Predastore has refused the forged timestamp, and would refuse the tombstone for ever.
             wasNeverSent |= !row.IsNull && context.IsForged(row) && _rows.Remote(link.Remote) is { Merges: true };

@@ -16,24 +16,32 @@ internal static class PublicAclRescan
     /// <summary>Call it with the rows as the successful command has left them.</summary>
     public static void Start(ApplyContext context, StreamCache streams, CommandResult result)
     {
+        // A stream that this task has not reached may have sent public ACLs, although it has recorded them as void.
+        bool isUnsure = context.Rows.Site()?.Tasks
+            .Any(task => task.Kind is StoreTaskKind.VoidAcls or StoreTaskKind.VoidAclsAgain) == true;
         if (AffectsAllBuckets(context.Command))
         {
-            context.Core.StartTask(new StoreTask { Kind = StoreTaskKind.VoidAcls });
+            ChangeIdentities? change = context.Command.ChangeIdentities;
+            bool isOfStore = change is null
+                || change.Puts.Select(row => row.Id).Concat(change.Deletes.Select(name => name.Id)).Contains(StoreSettings.Id);
+            context.Core.StartTask(isUnsure
+                ? new() { Kind = StoreTaskKind.VoidAclsAgain, Name = isOfStore ? "" : change!.Account }
+                : new() { Kind = StoreTaskKind.VoidAcls });
             return;
         }
 
         foreach (BucketLink link in result.Bucket.Links)
-            Run(context.Rows, streams, result.Bucket, link);
+            Run(context.Rows, streams, result.Bucket, link, isUnsure);
     }
 
-    public static void Run(MetadataReader rows, StreamCache streams, BucketRow bucket, BucketLink link)
+    public static void Run(MetadataReader rows, StreamCache streams, BucketRow bucket, BucketLink link, bool isUnsure)
     {
         // Third-party S3 targets get no ACLs.
         if (link.Site || rows.Remote(link.Remote) is not { Merges: true })
             return;
         ReplicationStreamRow stream = streams.Get(link.Id);
         bool areAclsVoid = rows.AccessOf(bucket).VoidsPublicAcls;
-        if (areAclsVoid && stream is { AclsVoid: false, Changes: > 0 })
+        if (areAclsVoid && stream.Changes > 0 && (isUnsure || !stream.AclsVoid))
             stream.RestartScan();
         stream.AclsVoid = areAclsVoid;
     }

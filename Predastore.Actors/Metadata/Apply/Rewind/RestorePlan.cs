@@ -92,6 +92,10 @@ internal sealed record RestorePlan(RestoreRow Job, BucketSnapshot Source, Bucket
     {
         if (target.Move is { Phase: not MigrationPhase.CutOver })
             return InvalidState($"The bucket {target.Name} is being migrated, and takes no writes now. Clone it with --to.");
+
+        // The restore could not be undone.
+        if (rows.Rewind(target.Id) is { IsMigrating: true })
+            return InvalidState($"The bucket {target.Name} records its history again in a moment, after the upgrade. Try again.");
         return new[] { source, target }.FirstOrDefault(IsUnreconciled) is { } open
             ? InvalidState($"The migration of {open.Name} is still comparing its keys with the source. Repeat the restore when "
                 + "'s3d admin migrate status' shows that it has listed them.")

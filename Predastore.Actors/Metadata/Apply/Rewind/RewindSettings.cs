@@ -21,11 +21,12 @@ internal sealed class RewindSettings(ApplyContext context)
         if (set.Setting is { KeepSeconds: > RewindSetting.SecondsMax } or { KeepSeconds: 0, Locked: true }
             || set is { BucketId: 0, Setting: null })
             return Refuse(ResultCode.ResultInvalidArgument, "A rewind window is at most 365 days, and a lock needs a window.");
+
+        // Some buckets would never get the lock of that default, or would lose their own to its override.
+        if (set is { BucketId: 0 } or { Setting: null } && context.Rows.Site() is { IsSpreadingRewindDefault: true })
+            return Refuse(ResultCode.ResultConflict, "The last default has not reached all buckets yet. Try again.");
         if (set.BucketId == 0)
         {
-            // Otherwise some buckets would never get the lock of that default.
-            if (context.Rows.Site() is { IsSpreadingRewindDefault: true })
-                return Refuse(ResultCode.ResultConflict, "The last default has not reached all buckets yet. Try again.");
             SetDefault(set.Setting!, set.OverrideLock);
             return Ok();
         }

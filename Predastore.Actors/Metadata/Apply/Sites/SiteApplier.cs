@@ -51,7 +51,12 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
         site.AwaitsTasks = site.IsBusy && !tookWrites;
         if (change.HasPeerLevel)
             site.PeerLevel = change.PeerLevel;
-        Rows.Put(KeySchema.Site, site);
+
+        // A store that never had a second site has the row only for its tasks.
+        if (change.HasResume && site.CalculateSize() == 0)
+            Rows.Delete(KeySchema.Site);
+        else
+            Rows.Put(KeySchema.Site, site);
         return new CommandResult { Site = page };
     }
 
