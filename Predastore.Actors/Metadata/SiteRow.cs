@@ -9,7 +9,7 @@ public sealed partial class SiteRow
     /// <summary>True if clients may write.</summary>
     public bool TakesWrites => !AwaitsTasks && Role is SiteRole.SiteNone or SiteRole.SitePrimary;
 
-    /// <summary>True while tasks are left before which the site takes no step, sends no settings and has no recovery point.</summary>
+    /// <summary>True while tasks keep the site from taking a step, sending settings and having a recovery point.</summary>
     public bool IsBusy => Tasks.Any(task => task.Kind < StoreTaskKind.Index);
 
     /// <summary>True while some buckets may lack the new rewind default.</summary>

@@ -5,8 +5,8 @@ using Predastore.Actors.Metadata.Storage;
 namespace Predastore.Actors.Metadata.Apply;
 
 /// <summary>
-/// How many buckets, users, open uploads and versions a client may create. Invariant: a limit refuses only what would add to the count.
-/// So a store that has more keeps working. What may bring the only copy of something sets <see cref="Command.Unlimited"/>.
+/// How many buckets, users, open uploads and versions a client may create. Invariant: a limit refuses only what would add to the
+/// count. So a store that has more keeps working. What may bring the only copy of something sets <see cref="Command.Unlimited"/>.
 /// </summary>
 internal static class StoreLimits
 {

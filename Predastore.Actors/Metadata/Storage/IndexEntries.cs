@@ -96,7 +96,8 @@ internal sealed class IndexEntries
     {
         Keys.Add(KeyOf(IndexKind.BucketByOwner, bucket.Owner, name));
         Keys.AddRange(TargetsOf(bucket).Distinct().Select(target => KeyOf(IndexKind.BucketByTarget, target, name)));
-        Keys.AddRange(EventTargetsOf(bucket).Select(target => KeyOf(IndexKind.BucketByEvents, $"{bucket.Owner}\0{target}", name)));
+        foreach (string target in EventTargetsOf(bucket))
+            Keys.Add(KeyOf(IndexKind.BucketByEvents, $"{bucket.Owner}\0{target}", name));
     }
 
     private void Add(ReplicationStreamRow stream, byte[] id)

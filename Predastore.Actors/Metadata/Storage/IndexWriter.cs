@@ -1,6 +1,6 @@
 namespace Predastore.Actors.Metadata.Storage;
 
-/// <summary>Keeps the <see cref="RowIndex"/> in step with the rows. <see cref="MetadataWriter"/> calls it for each write.</summary>
+/// <summary>Keeps the <see cref="RowIndex"/> in step with the rows. The writer calls it for each write.</summary>
 internal readonly struct IndexWriter(MetadataWriter rows)
 {
     /// <summary>Call it before a row is written, or with a value of null deleted.</summary>

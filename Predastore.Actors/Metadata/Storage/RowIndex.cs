@@ -45,7 +45,7 @@ internal readonly struct RowIndex(MetadataReader rows)
 
     public Sums SumsAt(byte[] key) => Sums.Parser.ParseFrom(rows.View.Get(key) ?? []);
 
-    /// <summary>The key of each entry under a prefix, from a key on, with the stored row that it names. It needs the index.</summary>
+    /// <summary>The keys under a prefix, from one on, with the stored rows that they name. It needs the index.</summary>
     public IEnumerable<(byte[] Key, byte[] Value)> Walk(byte[] prefix, byte[]? from = null)
     {
         MetadataReader reader = rows;

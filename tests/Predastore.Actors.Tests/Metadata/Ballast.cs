@@ -54,7 +54,10 @@ internal static class Ballast
     {
         var position = new Position { Index = id };
         BucketLink[] links =
-            [new() { Id = id, Remote = Peer, Target = name, Site = true }, new() { Id = id + FirstId, Remote = Peer, Target = name }];
+        [
+            new() { Id = id, Remote = Peer, Target = name, Site = true },
+            new() { Id = id + FirstId, Remote = Peer, Target = name },
+        ];
         Put(KeySchema.Bucket(name), new BucketRow
         {
             Name = name,

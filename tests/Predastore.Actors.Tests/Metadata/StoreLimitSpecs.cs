@@ -61,7 +61,8 @@ public sealed class StoreLimitSpecs : IDisposable
         rows.Counters().Versions = StoreLimits.VersionsOfKeyMax;
         rows.PutRaw(sample, KeySchema.BytesOf(StoreLimits.SampledVersionsMax - 20));
 
-        List<CommandResult> taken = [.. Enumerable.Range(0, 30_000).Select(_ => Put("full")).TakeWhile(one => one.Code == default)];
+        List<CommandResult> taken =
+            [.. Enumerable.Range(0, 30_000).Select(_ => Put("full")).TakeWhile(one => one.Code == ResultCode.ResultOk)];
 
         Assert.InRange(taken.Count, 18 * 1024, 22 * 1024);
         Assert.StartsWith("A key has at most 10,000,000 versions.", Put("full").Message);

@@ -49,7 +49,7 @@ public sealed class StoreTaskSpecs : SitePairSpecs
         East.Must(new Command { DeleteBucket = new DeleteBucket { Name = "bucket-0000" } });
         var off = new Command { ChangeRewind = new() { Set = new() { Setting = new() } } };
 
-        Assert.Equal(ResultCode.ResultConflict, East.Store.Run(off.Clone()).Code);
+        MustWait(off.Clone());
         Finish();
         East.Must(off);
         Finish();
@@ -66,7 +66,7 @@ public sealed class StoreTaskSpecs : SitePairSpecs
         SetDefault(seconds: 3600, isLocked: true, bucket: id);
         East.Must(new Command { ChangeRewind = new() { Set = new() { Setting = new(), OverrideLock = true } } });
 
-        Assert.Equal(ResultCode.ResultConflict, East.Store.Run(new() { ChangeRewind = new() { Set = new() { BucketId = id } } }).Code);
+        MustWait(new() { ChangeRewind = new() { Set = new() { BucketId = id } } });
         Finish();
 
         Assert.Equal(1, Rewind().Buckets);
@@ -114,7 +114,7 @@ public sealed class StoreTaskSpecs : SitePairSpecs
 
         Assert.Contains(Streams(new ListLinks { Bucket = Last }), stream => !stream.Paused);
         Assert.True(East.Bench.Ask(new Query { ListBacklog = new ListBacklog { Link = last } }).Links.Links[0].Paused);
-        Assert.Equal(ResultCode.ResultConflict, East.Store.Run(new() { ChangeLink = new() { Link = last, Paused = false } }).Code);
+        MustWait(new() { ChangeLink = new() { Link = last, Paused = false } });
         East.Must(new Command { DeleteVersions = new() { Bucket = Last, Items = { new DeleteItem { Key = "key" } } } });
         Finish();
 
@@ -135,6 +135,8 @@ public sealed class StoreTaskSpecs : SitePairSpecs
         East.Must(new Command { RaiseLevel = new RaiseLevel { Level = Feature.StoreTasks } });
         Finish();
     }
+
+    private void MustWait(Command command) => Assert.Equal(ResultCode.ResultConflict, East.Store.Run(command).Code);
 
     private void Finish()
     {

@@ -39,12 +39,13 @@ internal sealed class WorkMeter : IOrderedKv
     /// <summary>What a query reads of other rows.</summary>
     public Work Ask(Query query, IKvView rows) => Measure(() => new MetadataQueries(new CountingView(rows, Count)).Answer(query));
 
-    /// <summary>What a command would read and write of other rows, or the next step of its tasks. The rows stay as they are.</summary>
+    /// <summary>What a command, or the next step of its tasks, would read and write of other rows.</summary>
     public (Work Work, ResultCode Code) Try(Command command, ulong index, IKvView rows)
     {
         var writer = new MetadataWriter(new CountingView(rows, Count));
         (Work work, ResultCode code) = Apply(command);
-        return (work.IsBounded && writer.Site() is { Tasks.Count: > 0 } ? Apply(Command.ResumeTasks()).Work : work, code);
+        bool hasTasks = writer.Site() is { Tasks.Count: > 0 };
+        return (work.IsBounded && hasTasks ? Apply(Command.ResumeTasks()).Work : work, code);
 
         (Work Work, ResultCode Code) Apply(Command next)
         {

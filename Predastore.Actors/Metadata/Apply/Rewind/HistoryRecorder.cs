@@ -135,7 +135,7 @@ internal sealed class HistoryRecorder(ApplyContext context)
         return row.Remote is null;
     }
 
-    /// <summary>After the upgrade to <see cref="Feature.SafeMigrations"/>, a bucket that is being migrated begins to record.</summary>
+    /// <summary>From <see cref="Feature.SafeMigrations"/> on, a bucket records while it is being migrated.</summary>
     public void RecordMigration(BucketRow bucket)
     {
         if (bucket.Move is not null)

@@ -133,7 +133,8 @@ internal static class DistrustSteps
         const long Bytes = Objects * (ObjectBytes + 300L);
         string disk = run.Machines.Drives.Reach(run.Machines.MetadataDisk(host.Number)!);
         var space = new DriveInfo(disk);
-        long used = space.TotalSize - space.TotalFreeSpace, size = kills == 0 ? used + (Bytes / 2) : (2 * used) + (Bytes * 23 / 10);
+        long used = space.TotalSize - space.TotalFreeSpace;
+        long size = kills == 0 ? used + (Bytes / 2) : (2 * used) + (Bytes * 23 / 10);
         run.Log($"host {host.Number} lacks {Bytes} bytes of metadata; its disk has {size}, and {used} are used");
         await run.Machines.ResizeMetadataDiskAsync(host.Number, size);
         run.Machines.Hosts.Logs.ExpectDiskErrors();
