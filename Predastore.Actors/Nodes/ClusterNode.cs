@@ -315,7 +315,7 @@ public sealed class ClusterNode : IAsyncDisposable
             ProblemLogDigest = Problems.Digest,
             FileDigest = _local.Addresses.File.Digest,
             CertificateEndsMs = _local.Settings.System.Trust is { } trust ? new DateTimeOffset(trust.Certificate.NotAfter).ToUnixTimeMilliseconds() : 0,
-            Replica = _metadata.Replica?.Report(),
+            Replica = _metadata.Replica?.Report(Store.FeatureLevel),
             Storages = { Disks.Report() },
             CopyKeys = { _disks.Copies.NeededKeys },
             SlowNodes = { Topology.Slow.Nodes.Remove(Node).Where(Topology.View.IsAlive) },

@@ -235,11 +235,13 @@ internal sealed class NodeReplica : IDisposable
         });
     }
 
-    public ReplicaReport Report()
+    /// <param name="knownLevel">The feature level that the node has heard of. A replica that is behind may not know it.</param>
+    public ReplicaReport Report(uint knownLevel = 0)
     {
         RaftStatus replica = Status;
         DiskSpace space = _space.Measure();
-        bool isFull = !_space.HasRoom, tellsTroubles = Machine.ClusterFeatureLevel >= Feature.ReplicaTroubles;
+        bool isFull = !_space.HasRoom;
+        bool tellsTroubles = Math.Max(knownLevel, Machine.ClusterFeatureLevel) >= Feature.ReplicaTroubles;
         var report = new ReplicaReport
         {
             Role = replica.Phase == RaftPhase.Running && IsOutOfService ? ReplicaRoles.Recovering : RoleOf(replica),

@@ -15,7 +15,7 @@ internal static partial class MemoryWatch
     private const int MapThreshold = -3, ArenasMax = -8;
     private const int GrowthBytesMin = 8 << 20, RestPerPause = 3;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50), IntervalNearLimit = TimeSpan.FromMilliseconds(10);
     private static int s_started;
 
     /// <summary>Starts the watch of this process, unless it is running, or memory is ample.</summary>
@@ -36,12 +36,15 @@ internal static partial class MemoryWatch
     {
         ProgramPages? program = isGlibc ? new() : null;
         program?.Release();
-        for (long lowest = 0; ; Thread.Sleep(Interval))
+        long lowest = 0, restsUntil = 0;
+        for (long resident = 0; ; Thread.Sleep(resident < limit / 8 * 7 ? Interval : IntervalNearLimit))
         {
-            // A process that needs all of its memory must not spend its time on collections.
-            long resident = ResidentBytes();
+            // A process that needs all of its memory must not spend its time on collections. But on a busy machine the rest is
+            // long, so it ends halfway to the limit of the container.
+            resident = ResidentBytes();
             lowest = Math.Min(lowest, resident);
-            if (resident < Math.Max(limit, lowest + GrowthBytesMin))
+            long trigger = Stopwatch.GetTimestamp() < restsUntil ? limit / 11 * 12 : limit;
+            if (resident < Math.Max(trigger, lowest + GrowthBytesMin))
                 continue;
             long started = Stopwatch.GetTimestamp();
             program?.Release();
@@ -49,7 +52,7 @@ internal static partial class MemoryWatch
             if (isGlibc)
                 _ = TrimMalloc(0);
             lowest = ResidentBytes();
-            Thread.Sleep(Stopwatch.GetElapsedTime(started) * RestPerPause);
+            restsUntil = started + ((Stopwatch.GetTimestamp() - started) * (1 + RestPerPause));
         }
     }
 

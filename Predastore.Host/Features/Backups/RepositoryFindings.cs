@@ -14,10 +14,16 @@ internal sealed record RepositoryFindings(string Repository, string? Damage = nu
 {
     private const string Cursor = "backup-findings";
 
-    public static async Task<RepositoryFindings> ReadAsync(IObjectStore store, string repository, CancellationToken cancel)
+    /// <summary>
+    /// <see cref="ScheduleState.Accepted"/> before the look. An earlier look has expected the snapshots of another disk.
+    /// </summary>
+    public string? Accepted { get; init; }
+
+    public static async Task<RepositoryFindings> ReadAsync(
+        IObjectStore store, string repository, string? accepted, CancellationToken cancel)
         => await ScheduleState.ReadAsync(store, Cursor, cancel) is { Length: > 0 } text
             && JsonSerializer.Deserialize(text, ScheduleJson.Default.RepositoryFindings) is { } found
-            && found.Repository == repository ? found : new(repository);
+            && (found.Repository, found.Accepted) == (repository, accepted) ? found : new(repository) { Accepted = accepted };
 
     public Task WriteAsync(IObjectStore store, CancellationToken cancel) => ScheduleState.WriteAsync(
         store, Cursor, JsonSerializer.Serialize(this, ScheduleJson.Default.RepositoryFindings), cancel);

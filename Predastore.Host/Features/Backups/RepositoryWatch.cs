@@ -34,8 +34,9 @@ internal sealed class RepositoryWatch(BackupTable table, ClusterNode node, TimeP
         if (!node.IsReady || node.Store.FeatureLevel < Feature.JobCursors
             || await ScheduleState.IsPausedAsync(node.Store, round.Cancel))
             return;
-        long? snapshot = (await ScheduleState.ReadAsync(node.Store, table, round.Cancel))?.Snapshot;
-        RepositoryFindings known = await RepositoryFindings.ReadAsync(node.Store, table.Repository, round.Cancel);
+        ScheduleState? state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel);
+        long? snapshot = state?.Snapshot;
+        RepositoryFindings known = await RepositoryFindings.ReadAsync(node.Store, table.Repository, state?.Accepted, round.Cancel);
 
         // A hung mount ignores cancellation, so at most one look is in progress.
         var looking = _looking = _looking is { IsCompleted: false }
@@ -53,7 +54,7 @@ internal sealed class RepositoryWatch(BackupTable table, ClusterNode node, TimeP
     private async Task<(RepositoryFindings, int)> LookAsync(RepositoryFindings known, long? snapshot, CancellationToken cancel)
     {
         if (snapshot is null)
-            return (new(table.Repository, Exposure: IsBucket ? null : SharedDrive()), 0);
+            return (known with { Damage = null, Exposure = IsBucket ? null : SharedDrive() }, 0);
         try
         {
             using IRepositoryFiles files = RepositoryLocation.Open(table, time, static _ => { });
@@ -64,7 +65,7 @@ internal sealed class RepositoryWatch(BackupTable table, ClusterNode node, TimeP
             var inspection = new RepositoryInspection(await Repository.OpenAsync(files, cancel));
             string? damage = await inspection.FaultAsync(snapshot.Value, cancel);
             string? exposure = IsBucket ? await OwnBucketAsync(inspection, cancel) : SharedDrive();
-            return (new(table.Repository, damage, exposure), inspection.Files);
+            return (known with { Damage = damage, Exposure = exposure }, inspection.Files);
         }
         catch (Exception error) when (error is not StoreException && ScheduledBackup.IsExpected(error))
         {

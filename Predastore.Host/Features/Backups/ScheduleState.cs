@@ -36,6 +36,9 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
     /// <summary>True if the schedule made backups before the operator accepted another repository.</summary>
     public bool HasRunBefore { get; init; }
 
+    /// <summary>The last <c>backup accept</c> that has begun the schedule anew; null if none has.</summary>
+    public string? Accepted { get; init; }
+
     /// <summary>True until its first backup has finished.</summary>
     [JsonIgnore]
     public bool IsNew => Last is null && !HasRunBefore;
@@ -90,7 +93,7 @@ internal sealed record ScheduleState(string Repository, DateTimeOffset Since)
         string name = await StateNameAsync(store, table, state, now, cancel);
         MigrationSummary migrations = state is null ? default : await MigrationSummary.ReadAsync(store, cancel);
         RepositoryFindings? found = name == BackupSchedule.Paused
-            ? null : await RepositoryFindings.ReadAsync(store, table.Repository, cancel);
+            ? null : await RepositoryFindings.ReadAsync(store, table.Repository, state?.Accepted, cancel);
         return new BackupSchedule(table.Repository, name)
         {
             EverySeconds = (long)table.Every.TotalSeconds,

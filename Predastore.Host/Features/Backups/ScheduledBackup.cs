@@ -120,7 +120,7 @@ internal sealed partial class ScheduledBackup(
             // The accepted repository may lack the earlier backups.
             if (candidate.AcceptsLoss)
             {
-                state = new ScheduleState(table.Repository, state.Since) { HasRunBefore = !state.IsNew };
+                state = new ScheduleState(table.Repository, state.Since) { HasRunBefore = !state.IsNew, Accepted = accepted };
                 await state.WriteAsync(node.Store, round.Cancel);
                 await new RepositoryFindings(table.Repository).WriteAsync(node.Store, round.Cancel);
             }
