@@ -36,7 +36,8 @@ internal sealed class RepositoryWatch(BackupTable table, ClusterNode node, TimeP
             return;
         ScheduleState? state = await ScheduleState.ReadAsync(node.Store, table, round.Cancel);
         long? snapshot = state?.Snapshot;
-        RepositoryFindings known = await RepositoryFindings.ReadAsync(node.Store, table.Repository, state?.Accepted, round.Cancel);
+        RepositoryFindings known =
+            await RepositoryFindings.ReadAsync(node.Store, table.Repository, state?.Accepted, round.Cancel);
 
         // A hung mount ignores cancellation, so at most one look is in progress.
         var looking = _looking = _looking is { IsCompleted: false }
