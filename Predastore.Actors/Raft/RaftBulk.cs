@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Google.Protobuf;
+using Predastore.Actors.Raft.Core;
 using Predastore.Actors.Topology;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
@@ -31,8 +32,9 @@ public sealed partial class RaftBulk : IAsyncDisposable
     /// <summary>Largest message: entries of 1 MiB and what surrounds them.</summary>
     public const int MessageBytesMax = 4 << 20;
 
-    private const int QueueMessagesMax = 64;
+    private const int QueueMessagesMax = 256;
     private const int QueueBytesMax = 16 << 20;
+    private const int JoinedBytesMax = 1 << 20;
     private const int HeadBytesMax = 64 << 10;
     private const int ChunkBytes = 256 << 10;
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(10);
@@ -59,15 +61,14 @@ public sealed partial class RaftBulk : IAsyncDisposable
     /// <summary>True while messages for the node wait or are on their way.</summary>
     public bool HasPending(uint node) => _outboxes.TryGetValue(node, out Lazy<Outbox>? outbox) && outbox.Value.Pending > 0;
 
-    /// <summary>Queues a message for a node; drops it if the queue is full. Never waits.</summary>
+    /// <summary>Queues a message for a node; drops it if the queue is full. Never waits. It must not change any more.</summary>
     /// <exception cref="ArgumentException">It is of no type that travels here.</exception>
     public void Send(uint node, IMessage message)
     {
         if (message is not (RaftMessage or ProposeRequest))
             throw new ArgumentException($"{message.Descriptor.Name} does not travel on the data plane");
-        byte[] payload = RaftWire.Write(message);
         Links?.Doubt(node);
-        _outboxes.GetOrAdd(node, n => new Lazy<Outbox>(() => new Outbox(this, n))).Value.Add(payload);
+        _outboxes.GetOrAdd(node, n => new Lazy<Outbox>(() => new Outbox(this, n))).Value.Add(message);
     }
 
     /// <summary>Sends a snapshot. True if the other side has received and verified it; false if it refused it.</summary>
@@ -147,7 +148,7 @@ public sealed partial class RaftBulk : IAsyncDisposable
     {
         private readonly RaftBulk _bulk;
         private readonly uint _node;
-        private readonly Channel<byte[]> _queue = Channel.CreateBounded<byte[]>(
+        private readonly Channel<(IMessage Message, int Bytes)> _queue = Channel.CreateBounded<(IMessage, int)>(
             new BoundedChannelOptions(QueueMessagesMax) { SingleReader = true });
         private int _pending;
         private long _bytes;
@@ -163,11 +164,12 @@ public sealed partial class RaftBulk : IAsyncDisposable
 
         public int Pending => Volatile.Read(ref _pending);
 
-        public void Add(byte[] payload)
+        public void Add(IMessage message)
         {
+            int bytes = message.CalculateSize();
             Interlocked.Increment(ref _pending);
-            if (Interlocked.Add(ref _bytes, payload.Length) > QueueBytesMax || !_queue.Writer.TryWrite(payload))
-                Forget(payload);
+            if (Interlocked.Add(ref _bytes, bytes) > QueueBytesMax || !_queue.Writer.TryWrite((message, bytes)))
+                Forget(bytes);
         }
 
         private async Task RunAsync()
@@ -176,16 +178,16 @@ public sealed partial class RaftBulk : IAsyncDisposable
             {
                 while (await _queue.Reader.WaitToReadAsync(_bulk._stopping.Token).ConfigureAwait(false))
                 {
-                    while (_queue.Reader.TryRead(out byte[]? payload))
+                    while (_queue.Reader.TryRead(out (IMessage Message, int Bytes) first))
                     {
-                        if (!await TrySendAsync(payload).ConfigureAwait(false))
+                        if (!await TrySendAsync(RaftWire.Write(JoinWaiting(first.Message, first.Bytes))).ConfigureAwait(false))
                         {
                             // Drop the messages behind a lost one, because the peer would refuse them.
-                            while (_queue.Reader.TryRead(out byte[]? next))
-                                Forget(next);
+                            while (_queue.Reader.TryRead(out (IMessage Message, int Bytes) next))
+                                Forget(next.Bytes);
                         }
 
-                        Forget(payload);
+                        Forget(first.Bytes);
                     }
                 }
             }
@@ -193,6 +195,20 @@ public sealed partial class RaftBulk : IAsyncDisposable
             {
                 // Disposed.
             }
+        }
+
+        // Each message takes a round trip. With one small append for each, the queue of a distant follower would never drain.
+        private IMessage JoinWaiting(IMessage message, int bytes)
+        {
+            while (_queue.Reader.TryPeek(out (IMessage Message, int Bytes) next) && (bytes += next.Bytes) <= JoinedBytesMax
+                && message is RaftMessage append && UnsentMessages.Join(append, next.Message as RaftMessage) is { } joined)
+            {
+                _queue.Reader.TryRead(out _);
+                Forget(next.Bytes);
+                message = joined;
+            }
+
+            return message;
         }
 
         private async Task<bool> TrySendAsync(byte[] payload)
@@ -214,9 +230,9 @@ public sealed partial class RaftBulk : IAsyncDisposable
             }
         }
 
-        private void Forget(byte[] payload)
+        private void Forget(int bytes)
         {
-            Interlocked.Add(ref _bytes, -payload.Length);
+            Interlocked.Add(ref _bytes, -bytes);
             Interlocked.Decrement(ref _pending);
         }
     }

@@ -23,6 +23,18 @@ internal static class UnsentMessages
         return true;
     }
 
+    /// <summary>A new append with the entries of both; null unless the second continues the first.</summary>
+    public static RaftMessage? Join(RaftMessage first, RaftMessage? second)
+    {
+        if (first.Type != MessageType.MessageAppend || second?.Type != MessageType.MessageAppend || first.Term != second.Term
+            || !Equals(first.To, second.To) || first.LogIndex + (ulong)first.Entries.Count != second.LogIndex)
+            return null;
+        var joined = new RaftMessage(second) { LogIndex = first.LogIndex, LogTerm = first.LogTerm };
+        joined.Entries.Clear();
+        joined.Entries.AddRange([.. first.Entries, .. second.Entries]);
+        return joined;
+    }
+
     /// <summary>Raises the last acknowledgement for a leader, which covers all entries up to its index.</summary>
     public static bool TryRaiseAcknowledgement(List<RaftMessage> unsent, ReplicaId to, ulong term, ulong index)
     {

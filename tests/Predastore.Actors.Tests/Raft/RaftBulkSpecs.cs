@@ -1,4 +1,5 @@
 using Predastore.Actors.Raft;
+using Predastore.Actors.Raft.Core;
 using Predastore.Shards.Protocol;
 using Predastore.Shards.Transport;
 using Xunit;
@@ -18,6 +19,28 @@ public sealed class RaftBulkSpecs
             bulk.Send(2, new RaftMessage { Type = MessageType.MessageAppend });
             await ShellBench.UntilAsync(() => transport.Dials == i && !bulk.HasPending(2));
         }
+    }
+
+    [Fact]
+    public void Waiting_appends_should_be_joined_only_if_one_continues_the_other()
+    {
+        RaftMessage first = Append(after: 10, entries: 2);
+        RaftMessage second = new(Append(after: 12, entries: 1)) { LogTerm = 5, Commit = 11 };
+
+        Assert.Equal(new RaftMessage(Append(after: 10, entries: 3)) { Commit = 11 }, UnsentMessages.Join(first, second));
+        Assert.Equal((2, 1), (first.Entries.Count, second.Entries.Count));
+        Assert.Null(UnsentMessages.Join(first, Append(after: 11, entries: 1)));
+        Assert.Null(UnsentMessages.Join(first, new(second) { Term = 6 }));
+        Assert.Null(UnsentMessages.Join(first, new(second) { Type = MessageType.MessageHeartbeat }));
+
+        static RaftMessage Append(ulong after, int entries) => new()
+        {
+            Type = MessageType.MessageAppend,
+            Term = 5,
+            LogIndex = after,
+            LogTerm = 4,
+            Entries = { Enumerable.Range(1, entries).Select(number => new Entry { Index = after + (ulong)number, Term = 5 }) },
+        };
     }
 
     private sealed class BrokenTransport : ITransport

@@ -37,7 +37,7 @@ internal static class DistrustSteps
         if (trouble.NeedsScrub)
             await run.Gateway.HealAsync();
 
-        // A drive that fails only some calls, or a link that loses only some packets, may go unnoticed until it is needed.
+        // A drive that fails only some calls may go unnoticed until it is needed, so the fault ends first.
         await trouble.EndFaultAsync();
         return await TakeAtItsWordAsync(run, "the status promises too much");
     }
@@ -91,7 +91,8 @@ internal static class DistrustSteps
     private static async Task<Fault> FailHostAsync(Run run)
     {
         Site site = run.Site;
-        Member host = run.Random.Any(site.Hosts.Where(one => one != site.Trouble.Victim?.Host))!;
+        Member host = run.Random.Any(site.Hosts.Where(one => one != site.Trouble.Victim?.Host
+            && (!run.Deployment.HasMetadataDisks || HasReplica(run, one))))!;
         run.Log($"host {host.Number} is killed");
         site.Trouble.Disturb();
         await site.StopAsync(host, isOrderly: false);
