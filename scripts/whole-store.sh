@@ -8,7 +8,8 @@
 #   --jobs N             seeds at the same time (default 3)
 # It tests S3D_PROGRAM, or else builds the native executable. UPGRADE_FROM names the older program (default: the last release),
 # WHOLE_STORE_TESTS the built assembly of the cluster tests, and WHOLE_STORE_RESULTS the directory for requests and logs.
-# It needs root, loop and tun devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs. clients.sh downloads MinIO.
+# It needs root, loop and tun devices, a C compiler, iproute2, nftables, e2fsprogs, xfsprogs and btrfs-progs.
+# clients.sh downloads MinIO.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
