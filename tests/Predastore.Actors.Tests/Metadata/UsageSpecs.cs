@@ -93,7 +93,8 @@ public sealed class UsageSpecs : BenchSpecs
         UsagePage page;
         while ((page = store.Answer(new Query { ListUsage = new ListUsage() }).Usage).Counting)
             Assert.Equal(ResultCode.ResultOk, Execute(store, Step(5)).Code);
-        BucketRow[] buckets = [.. store.Answer(new Query { ListBuckets = new ListBuckets { Limit = 1000, Brief = true } }).Buckets];
+        page.Buckets.AddRange(new Query { ListUsage = new() }.Pages(store.Answer).Skip(1).SelectMany(more => more!.Usage.Buckets));
+        BucketRow[] buckets = [.. store.Answer(new Query { ListBuckets = new ListBuckets { Brief = true } }).Buckets];
         Assert.Equal(buckets.Select(bucket => bucket.Name), page.Buckets.Select(row => row.Bucket));
 
         // An account gets its row with the first thing that it stores.
