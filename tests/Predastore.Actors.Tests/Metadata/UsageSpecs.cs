@@ -94,7 +94,7 @@ public sealed class UsageSpecs : BenchSpecs
         while ((page = store.Answer(new Query { ListUsage = new ListUsage() }).Usage).Counting)
             Assert.Equal(ResultCode.ResultOk, Execute(store, Step(5)).Code);
         page.Buckets.AddRange(new Query { ListUsage = new() }.Pages(store.Answer).Skip(1).SelectMany(more => more!.Usage.Buckets));
-        BucketRow[] buckets = [.. store.Answer(new Query { ListBuckets = new ListBuckets { Brief = true } }).Buckets];
+        BucketRow[] buckets = [.. new Query { ListBuckets = new() { Brief = true } }.Pages(store.Answer).SelectMany(one => one!.Buckets)];
         Assert.Equal(buckets.Select(bucket => bucket.Name), page.Buckets.Select(row => row.Bucket));
 
         // An account gets its row with the first thing that it stores.
