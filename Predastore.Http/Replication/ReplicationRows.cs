@@ -67,7 +67,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice, bool 
     public void Take(QueryResult result)
     {
         ReplicationPage page = result.Links ?? new ReplicationPage();
-        if (Next?.ListLinks is { } listStreams)
+        if (Next?.ListLinks is not null)
         {
             Streams.AddRange(page.Links.Where(stream => IsSelected(stream.Bucket, stream.Remote)));
             Remotes.UnionWith(page.Remotes.Select(remote => remote.Name));
@@ -81,9 +81,7 @@ public sealed class ReplicationRows(long readMs, ReplicationChoice choice, bool 
             Disabled.UnionWith(page.Disabled);
             Filtered.UnionWith(page.Filtered);
             RestoredMs = result.Cluster?.RestoredMs ?? 0;
-            Next = result.Truncated
-                ? new Query { ListLinks = new ListLinks(listStreams) { After = result.NextCursor } }
-                : new Query { GetSite = new GetSite { Progress = true } };
+            Next = Next.NextPage(result) ?? new Query { GetSite = new GetSite { Progress = true } };
             return;
         }
 

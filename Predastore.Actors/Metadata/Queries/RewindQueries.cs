@@ -151,12 +151,13 @@ internal sealed class RewindQueries(MetadataReader rows)
             page.Next = ByteString.CopyFrom(found[^1].Key);
         IEnumerable<RewindRow> states = found.Select(row => RewindRow.Parser.ParseFrom(row.Value));
         if (isSummary)
+            page.Sums = rows.Index.RewindSums;
+        if (isSummary && query.After.IsEmpty)
         {
             // If the bucket with the shortest window has a notice, one of the pages has it anyway.
-            page.Sums = rows.Index.RewindSums;
             states = states.Concat(rows.Index.Walk(IndexEntries.KeyOf(IndexKind.RewindByWindow)).Take(1)
                 .Select(row => RewindRow.Parser.ParseFrom(row.Value))
-                .Where(state => query.After.IsEmpty && state.NoticeUntilMs < query.SummaryAtMs));
+                .Where(state => state.NoticeUntilMs < query.SummaryAtMs));
         }
 
         return states.Select(state => state.BucketId);

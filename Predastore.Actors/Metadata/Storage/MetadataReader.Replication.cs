@@ -50,9 +50,6 @@ public partial class MetadataReader
     public List<InboundStreamRow> InboundStreams(ulong bucketId)
         => Rows(KeySchema.OfBucket(KeySchema.InboundStreamTable, bucketId), InboundStreamRow.Parser);
 
-    /// <summary>The inbound streams of all buckets.</summary>
-    public List<InboundStreamRow> InboundStreams() => Rows([KeySchema.InboundStreamTable], InboundStreamRow.Parser);
-
     /// <summary>The identity of this cluster and a bucket, as the target of a stream.</summary>
     public PeerMark MarkOf(BucketRow? bucket)
     {

@@ -27,10 +27,10 @@ internal sealed record ScheduleOwnership(string Repository, OwnerTokens Tokens, 
     /// <summary>
     /// Call it only while the schedule is not paused, which implies that an operator has resumed it after any restore.
     /// </summary>
-    public static async Task<OwnerCandidate> ReadAsync(IObjectStore store, ScheduleState state, CancellationToken cancel)
+    public static async Task<OwnerCandidate> ReadAsync(
+        IObjectStore store, ScheduleState state, string accepted, CancellationToken cancel)
     {
         ClusterRow cluster = (await ScheduleState.ClusterAsync(store, cancel)).Cluster;
-        string accepted = await AcceptedAsync(store, cancel);
         ScheduleOwnership own = await ScheduleState.ReadAsync(store, Cursor, cancel) is { Length: > 0 } text
             ? JsonSerializer.Deserialize(text, ScheduleJson.Default.ScheduleOwnership)!
             : new(state.Repository, new OwnerTokens(null, []), "", 0);

@@ -81,7 +81,7 @@ internal sealed partial class ScheduledBackup(
         if (isRecent && _failure is not null)
             throw new ExpectedFault(_failure);
         MigrationSummary migrations = await MigrationSummary.ReadAsync(node.Store, round.Cancel);
-        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
+        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, accepted, round.Cancel);
         DateTimeOffset now = time.GetUtcNow();
         bool isDue = state.DueAt(table, migrations, now) <= now || candidate.AcceptsLoss || HasFailed
             || (SealedFor(membership.RecoveryKey) is { } sealedFor && sealedFor != state.SealedFor);
@@ -122,7 +122,6 @@ internal sealed partial class ScheduledBackup(
             {
                 state = new ScheduleState(table.Repository, state.Since) { HasRunBefore = !state.IsNew, Accepted = accepted };
                 await state.WriteAsync(node.Store, round.Cancel);
-                await new RepositoryFindings(table.Repository).WriteAsync(node.Store, round.Cancel);
             }
 
             if (isBackup)
@@ -160,7 +159,8 @@ internal sealed partial class ScheduledBackup(
         SnapshotManifest manifest = await cluster.WithHoldAsync(backup.RunAsync, round.Cancel);
 
         // A clone may have started during the backup. Then neither cluster may prune.
-        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, round.Cancel);
+        string accepted = await ScheduleOwnership.AcceptedAsync(node.Store, round.Cancel);
+        OwnerCandidate candidate = await ScheduleOwnership.ReadAsync(node.Store, state, accepted, round.Cancel);
         if (!candidate.TakesOver)
             await _owner.OpenAsync(files, candidate, cluster, renews: false, round.Cancel);
         string written = StatusTable.Bytes(manifest.WrittenBytes);

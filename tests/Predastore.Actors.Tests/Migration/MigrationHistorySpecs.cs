@@ -109,8 +109,6 @@ public sealed class MigrationHistorySpecs : HistoryBench
         WriteGoldenLog("paused-migration");
     }
 
-    private static StartRestore Undelete() => new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
-
     [Fact]
     public void Restore_should_wait_until_the_upgrade_has_made_the_bucket_record()
     {
@@ -128,6 +126,8 @@ public sealed class MigrationHistorySpecs : HistoryBench
 
         Assert.False(StateOf(migration.Bucket).IsMigrating);
     }
+
+    private static StartRestore Undelete() => new() { Point = new() { Bucket = "b" }, Mode = RestoreMode.Undelete };
 
     private MigrationDriver Start(uint last = FeatureLevels.Max)
     {

@@ -57,7 +57,8 @@ public sealed class ScheduleStateSpecs
 
         async Task<(string?, bool, bool)> RenewAsync(string token)
         {
-            var found = await ScheduleOwnership.ReadAsync(_store, _state, default);
+            string accepted = await ScheduleOwnership.AcceptedAsync(_store, default);
+            var found = await ScheduleOwnership.ReadAsync(_store, _state, accepted, default);
             await found.Save(new(token, [token]));
             return (found.Tokens.Confirmed, found.TakesOver, found.AcceptsLoss);
         }

@@ -63,8 +63,7 @@ internal static class Ending
         await Task.WhenAll(site.Hosts.SelectMany(host => host.Drives).Select(run.Machines.Drives.ReplaceAsync));
         foreach ((Member host, int node) in site.Hosts.Zip(nodes))
         {
-            if (run.Machines.MetadataDisk(host.Number) is { } disk)
-                await run.Machines.ShellAsync($"find {disk} -mindepth 1 -delete");
+            await run.Machines.WipeMetadataDiskAsync(host.Number);
             await BackupSteps.OfflineAsync(run, host,
             [
                 "recover", .. site.Directories(host), .. site.MetadataFlags(host), "--from", site.Repository, .. key, "--yes",

@@ -79,6 +79,10 @@ internal sealed class Machines : IAsyncDisposable
     public string? MetadataDisk(int host)
         => _deployment.HasMetadataDisks && host < HostsMax ? Hosts.PathOf($"drives/metadata{host}") : null;
 
+    /// <summary>Does nothing if the host has no such disk.</summary>
+    public Task WipeMetadataDiskAsync(int host)
+        => MetadataDisk(host) is { } disk ? ShellAsync($"find {disk} -mindepth 1 -delete") : Task.CompletedTask;
+
     public Task ResizeMetadataDiskAsync(int host, long bytes = MetadataDiskBytes)
         => ShellAsync($"mount -o remount,size={bytes} {MetadataDisk(host)}");
 

@@ -1,3 +1,4 @@
+using System.Security;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
@@ -30,8 +31,12 @@ internal static class BucketSteps
         .Select(n => Rule($"{name}-{n}", $"customers/{n:d5}/tmp/", "<Expiration><Days>30</Days></Expiration>")));
 
     /// <summary>A DeleteObjects request for up to 1,000 keys.</summary>
-    public static Request Deletion(string bucket, IEnumerable<string> keys) => new Request("POST", bucket).Ask("delete").Sending(
-        $"<Delete><Quiet>true</Quiet>{string.Concat(keys.Select(key => $"<Object><Key>{key}</Key></Object>"))}</Delete>");
+    public static Request Deletion(string bucket, IEnumerable<string> keys, bool isQuiet = true)
+    {
+        string objects = string.Concat(keys.Select(key => $"<Object><Key>{SecurityElement.Escape(key)}</Key></Object>"));
+        string quiet = isQuiet ? "<Quiet>true</Quiet>" : "";
+        return new Request("POST", bucket).Ask("delete").Sending($"<Delete>{quiet}{objects}</Delete>");
+    }
 
     public static async Task CreateAsync(Run run, Bucket bucket)
     {

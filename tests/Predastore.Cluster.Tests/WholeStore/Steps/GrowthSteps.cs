@@ -100,8 +100,7 @@ internal static class GrowthSteps
             site.Hosts.Remove(last);
             await run.Gateway.AdminAsync($"node remove --node {node} --timeout 45 --allow-reduced-redundancy");
             await site.StopAsync(last, isOrderly: false);
-            if (run.Machines.MetadataDisk(last.Number) is { } disk)
-                await run.Machines.ShellAsync($"find {disk} -mindepth 1 -delete");
+            await run.Machines.WipeMetadataDiskAsync(last.Number);
         }
         else
         {

@@ -1,4 +1,3 @@
-using System.Security;
 using System.Security.Cryptography;
 using Predastore.Cluster.Tests.WholeStore.Checks;
 using Predastore.Cluster.Tests.WholeStore.Client;
@@ -150,9 +149,7 @@ internal static class WriteSteps
         // Without versioning, absent keys only make the request large.
         int count = bucket.Versioning == Versioning.Off ? run.Random.Of(0, 100, 1000) : 0;
         IEnumerable<string> absent = Enumerable.Range(0, Math.Max(0, count - keys.Length)).Select(n => $"absent/{n:d60}");
-        IEnumerable<string> names
-            = keys.Concat(absent).Select(key => $"<Object><Key>{SecurityElement.Escape(key)}</Key></Object>");
-        Request request = new Request("POST", bucket.Name).Ask("delete").Sending($"<Delete>{string.Concat(names)}</Delete>");
+        Request request = BucketSteps.Deletion(bucket.Name, keys.Concat(absent), isQuiet: false);
         await run.ChangeAsync(bucket, request, [], [.. keys.Select(key => (key, ObjectVersion.Marker))], SendAsync());
         return true;
 
