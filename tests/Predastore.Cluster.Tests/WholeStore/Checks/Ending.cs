@@ -39,7 +39,7 @@ internal static class Ending
         Response buckets = await run.Gateway.MustAsync(new Request("GET", ""));
         foreach (string name in buckets.All("Name").Select(name => name.Value).Where(name => !Ballast.Has(name)))
             await BucketSteps.RemoveAsync(run, name);
-        foreach (JsonNode bucket in (await run.Gateway.ReadAdminAsync("rewind/status"))["buckets"].Items()
+        foreach (JsonNode bucket in (await RewindBucketsAsync(run))
             .Where(bucket => !Ballast.Has((string)bucket["name"]!) || (long)bucket["versions"]! > 0))
             await run.Gateway.AdminAsync($"rewind purge --bucket-id {bucket["id"]} --yes");
         await Finding.UnlessWithinAsync(Health.HealSeconds, "deleted data keeps its space", async () =>
@@ -52,6 +52,22 @@ internal static class Ending
                 .Select(one => $"du -sm {one}/_predastore/disk/segments >> {file} || true; ").Prepend($"rm -f {file}; ")));
             return (await File.ReadAllLinesAsync(file)).FirstOrDefault(line => int.Parse(line.Split('\t')[0]) > PreallocatedMiB);
         });
+    }
+
+    private static async Task<List<JsonNode>> RewindBucketsAsync(Run run)
+    {
+        List<JsonNode> buckets = [];
+        string? after = null;
+        do
+        {
+            var request = new Request("GET", "_", "admin/rewind/status");
+            Response response = await run.Gateway.MustAsync(after is null ? request : request.Ask("after", after));
+            JsonNode page = JsonNode.Parse(response.Body)!;
+            buckets.AddRange(page["buckets"].Items());
+            after = (string?)page["next"];
+        }
+        while (after is not null);
+        return buckets;
     }
 
     private static async Task RestoreAsync(Run run, string[] key)
