@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace Predastore.Actors.Metadata;
 
 /// <content>The part of a bucket, an identity or a quota that is the same at both sites.</content>
@@ -24,6 +26,9 @@ public sealed partial class Setting
             => Feature.StoreAcls,
         _ => Math.Max(Feature.Sites, CommandLevel.OfStatus(Identity)),
     };
+
+    /// <summary>What it has that is wrapped under a master key.</summary>
+    internal ByteString? Secret => Identity?.Secret ?? Bucket?.Keys.FirstOrDefault()?.Blob;
 
     internal static Setting OfBucket(string name) => new() { Bucket = new BucketRow { Name = name }, Gone = true };
 

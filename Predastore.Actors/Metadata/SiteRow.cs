@@ -16,6 +16,10 @@ public sealed partial class SiteRow
     public bool IsSpreadingRewindDefault
         => Tasks.Any(task => task.Kind is StoreTaskKind.InheritRewind or StoreTaskKind.InheritRewindDespiteLock);
 
+    /// <summary>True while a standby has only a part of its new settings in force. A part may allow more than all.</summary>
+    internal bool HasPartialSettings
+        => Tasks is [{ Kind: StoreTaskKind.RemoveOldIdentities or StoreTaskKind.WriteStaged }, ..];
+
     /// <summary>True after a rollback, until all streams are paused. They count as paused meanwhile.</summary>
     internal bool IsPausingAllStreams => Tasks.Any(task => task.Kind == StoreTaskKind.PauseAllStreams);
 

@@ -45,7 +45,17 @@ public sealed record SiteContext(
     public async Task<SiteView> ReadAsync(GetSite query, CancellationToken cancel)
     {
         long readMs = NowMs;
-        return SiteView.Of(await Store.QueryAsync(new Query { GetSite = query }, cancel).ConfigureAwait(false), readMs);
+        QueryResult result = await Store.QueryAsync(new Query { GetSite = query }, cancel).ConfigureAwait(false);
+
+        // A page with needs is enough to act on.
+        for (SitePage? page = result.Site; page is { NeedsFrom.IsEmpty: false, Needs.Count: 0 };)
+        {
+            var next = new Query { GetSite = new GetSite { Needs = true, NeedsFrom = page.NeedsFrom } };
+            page = (await Store.QueryAsync(next, cancel).ConfigureAwait(false)).Site;
+            result.Site.Needs.AddRange(page.Needs);
+        }
+
+        return SiteView.Of(result, readMs);
     }
 
     internal static bool IsAccount(string fact) => fact.StartsWith(AccountFact, StringComparison.Ordinal);

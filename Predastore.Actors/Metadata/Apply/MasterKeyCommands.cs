@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Predastore.Actors.Metadata.Apply.Sites;
 using Predastore.Actors.Metadata.Storage;
 using Predastore.Shards.Crypto;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
@@ -87,6 +88,16 @@ internal readonly struct MasterKeyCommands(ApplyContext context)
             return Refuse(ResultCode.ResultConflict, "no master key is a former one");
         if (cluster.FormerWrapped > retire.Checked)
             return Refuse(ResultCode.ResultConflict, "something was wrapped under a former master key since");
+
+        // The scan does not see the settings that a standby has staged, which may be under a former key.
+        if (_rows.Site() is { Inbox.Round: not 0 } site)
+        {
+            if (site.IsBusy)
+                return Refuse(ResultCode.ResultConflict, "the settings of the primary site are being put in force");
+            SettingsInbox.Reset(_rows, site);
+            _rows.Put(KeySchema.Site, site);
+        }
+
         foreach (MasterKeyRow key in cluster.MasterKeys.Where(key => key.State == MasterKeyState.MasterKeyFormer))
             (key.State, key.SinceMs) = (MasterKeyState.MasterKeyRetired, context.TimeMs);
         _rows.PutCluster(cluster);

@@ -28,6 +28,13 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
 
     private RoleVisits Roles => new(context, replication, rules, site);
 
+    private SettingsWriter Settings => field ??= new(context, new DroppedBuckets(context, replication, rules), rules);
+
+    private byte[] StagedRound => KeySchema.StagedRound(site.Inbox.Round);
+
+    /// <summary>A task that deletes the rows under a prefix. No row may be written there until it has ended.</summary>
+    public static StoreTask Deleting(byte[] prefix) => new() { Kind = Kind.DeleteRows, Prefix = ByteString.CopyFrom(prefix) };
+
     /// <summary>Begins tasks, and runs them as far as this command may.</summary>
     public void Add(params ReadOnlySpan<Kind> kinds)
     {
@@ -38,20 +45,21 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
 
     /// <summary>Deletes the entries of the change log above the confirmed number, up to and including another.</summary>
     public void TruncateChanges(ulong until)
-    {
-        site.Tasks.Add(new StoreTask
-        {
-            Kind = Kind.TruncateChanges,
-            From = ByteString.CopyFrom(KeySchema.SettingChange(site.Confirmed + 1)),
-            Until = ByteString.CopyFrom(KeySchema.SettingChange(until)),
-        });
-        Resume();
-    }
+        => Add(Kind.TruncateChanges, KeySchema.SettingChange(site.Confirmed + 1), KeySchema.SettingChange(until));
+
+    /// <summary>Deletes the staged settings of earlier rounds, which were given up.</summary>
+    public void ClearStagedBefore(ulong round) => Add(Kind.ClearStaged, KeySchema.StagedRound(0), KeySchema.StagedRound(round));
 
     public void Resume()
     {
         while (site.Tasks is [var task, ..] && TryFinish(task))
             site.Tasks.RemoveAt(0);
+    }
+
+    private void Add(Kind kind, byte[] from, byte[] until)
+    {
+        site.Tasks.Add(new StoreTask { Kind = kind, From = ByteString.CopyFrom(from), Until = ByteString.CopyFrom(until) });
+        Resume();
     }
 
     private bool TryFinish(StoreTask task)
@@ -62,12 +70,21 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
             case Kind.NameQuotas:
                 new SettingChangeLog(context).Append(site, _rows.QuotaNames());
                 return true;
+            case Kind.StageGoneQuotas:
+                _rows.QuotaNames().ForEach(name => Settings.StageAsGone(StagedRound, name));
+                return true;
+            case Kind.EndStaged:
+                site.UntilMs = site.Inbox.UntilMs > 0 ? site.Inbox.UntilMs : site.UntilMs;
+                (site.Settings, site.Inbox) = (site.Inbox.Staged, new SiteInbox { Staged = site.Inbox.Staged.Clone() });
+                return true;
             case Kind.Index:
                 Counters counters = _rows.Counters();
                 bool isDone = counters.UnindexedFrom.IsEmpty || TryVisit(
                     task, new(IndexEntries.Sources(_rows, counters.UnindexedFrom.ToByteArray()), new IndexWriter(_rows).Add));
                 counters.UnindexedFrom = isDone ? ByteString.Empty : task.From;
                 return isDone;
+            case Kind.DeleteRows:
+                return TryVisit(task, new(_rows.Walk(task.Prefix.ToByteArray(), task.From.ToByteArray()), Delete));
             default:
                 return TryVisit(task, PlanOf(task.Kind, task.Name, task.From.ToByteArray()));
         }
@@ -97,6 +114,12 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
         return kind switch
         {
             Kind.ClearStaged => Each(KeySchema.StagedTable, Delete),
+            Kind.StageGoneIdentities => Each(KeySchema.IdentityTable, (_, value)
+                => Settings.StageAsGone(StagedRound, new Setting { Identity = IdentityRow.Parser.ParseFrom(value) }.Name())),
+            Kind.StageGoneBuckets => EachBucket(bucket => Settings.StageAsGone(StagedRound, Setting.OfBucket(bucket.Name))),
+            Kind.RemoveOldIdentities
+                => new(_rows.Walk([.. StagedRound, KeySchema.IdentityTable], from), Settings.RemoveOldIdentity),
+            Kind.WriteStaged => new(_rows.Walk(StagedRound, from), Settings.WriteStaged),
             Kind.ClearBases => Each(KeySchema.SettingBaseTable, Delete),
             Kind.ClearNotes => Each(KeySchema.SiteNoteTable, Delete),
             Kind.TruncateChanges => Each(KeySchema.SettingChangeTable, Roles.DeleteChange),

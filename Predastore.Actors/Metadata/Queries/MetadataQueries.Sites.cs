@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 
 namespace Predastore.Actors.Metadata.Queries;
@@ -28,7 +29,7 @@ public sealed partial class MetadataQueries
         if (query.Settings && site.Settings is not null)
             page.Settings = ChangedSettings(site, query);
         if (query.Needs)
-            page.Needs.AddRange(NeedsOf(site).Take(NeedsMax));
+            page.Needs.AddRange(NeedsOf(site, query.NeedsFrom, page).Take(NeedsMax));
         if (query.Notes && site.Noted.Count > 0)
         {
             page.Notes.AddRange(
@@ -79,18 +80,27 @@ public sealed partial class MetadataQueries
     }
 
     // Targets and remotes are addresses, so each site has its own. The rules that name them are the same at both.
-    private IEnumerable<string> NeedsOf(SiteRow site)
+    private IEnumerable<string> NeedsOf(SiteRow site, ByteString from, SitePage page)
     {
-        foreach ((string bucket, string target) in site.Role == SiteRole.SiteNone ? [] : _rows.Index.EventSources(LacksTarget))
+        bool checksEvents = site.Role != SiteRole.SiteNone && from.IsEmpty;
+        foreach ((string bucket, string target) in checksEvents ? _rows.Index.EventSources(LacksTarget) : [])
         {
             yield return $"The bucket {bucket} sends events to {target}, but this site has no such target for its "
                 + "owner. Add it with 's3d admin events set'.";
         }
 
-        foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable]))
+        (int buckets, long bytes) = (0, 0);
+        foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable], from.ToByteArray()))
         {
+            if (++buckets > RowsMax || bytes > RowMemory.PageBytesMax)
+            {
+                page.NeedsFrom = ByteString.CopyFrom(key);
+                yield break;
+            }
+
             if (_rows.Bucket(BinaryPrimitives.ReadUInt64BigEndian(key.AsSpan(1))) is not { Dropped: false } bucket)
                 continue;
+            bytes += bucket.CalculateSize();
             foreach (BucketLink link in BucketLinks.Parser.ParseFrom(value).Items.Where(one => !_rows.MayReplicate(bucket, one)))
             {
                 yield return $"The bucket {bucket.Name} replicates to {link.Remote}/{link.Target}, but this site does not "

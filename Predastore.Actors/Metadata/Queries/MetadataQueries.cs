@@ -79,12 +79,18 @@ public sealed partial class MetadataQueries(IKvView view)
             Query.OpOneofCase.GetSite => Answer(query.GetSite),
             _ => Refuse(ResultCode.ResultUnsupported, "this replica does not know the query"),
         };
+        if (ShowsSettings(query, result) && _rows.Site() is { HasPartialSettings: true })
+            result = Refuse(ResultCode.ResultSettingsChanging, "this standby is putting the settings of the primary in force");
         result.ReadIndex = _rows.Applied().Index;
         result.IdentityIndex = _identities.Newest().Index;
         return result;
     }
 
     private static QueryResult Refuse(ResultCode code, string message = "") => new() { Code = code, Message = message };
+
+    // True if a gateway may decide by the result who has access.
+    private static bool ShowsSettings(Query query, QueryResult result) => result.Bucket is not null || query.OpCase
+        is Query.OpOneofCase.ListBuckets or Query.OpOneofCase.FindIdentities or Query.OpOneofCase.ListIdentities;
 
     private static int Limit(uint wanted, int max) => wanted == 0 ? max : (int)Math.Min(wanted, (uint)max);
 

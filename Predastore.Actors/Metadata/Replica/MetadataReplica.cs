@@ -74,6 +74,8 @@ public sealed class MetadataReplica(IRaftGroup group, MetadataMachine machine, M
 
             // A thread of the pool must not wait for the disk. Most queries need none, and then no other thread either.
             QueryResult result = CachedLookup.Try(Answer) ?? await _coldReads.RunAsync(Answer, cancel);
+            if (result.Code == ResultCode.ResultSettingsChanging)
+                throw new StoreException(StoreFailure.Unavailable, result.Message);
 
             // Each byte of new metadata also raises the floor by one.
             if (result.Rewind?.Findings is { } findings && space?.Budget is { Space.TotalBytes: > 0 } budget)

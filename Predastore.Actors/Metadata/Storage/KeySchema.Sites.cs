@@ -9,6 +9,7 @@ namespace Predastore.Actors.Metadata.Storage;
 /// A0 number 8                                       change           -> Setting, with only its names
 /// A1 key of a setting                               its last change  -> number 8
 /// A2 piece 8                                        staged settings  -> a part of a SettingList
+/// A2 FF round 8, key of a setting                   staged setting   -> Setting
 /// A3 bucket 8                                       suspended rules  -> BucketLinks
 /// A4 bucket 8                                       dropped bucket   -> DroppedRow
 /// A5 group 1, bucket, 00, key*, slot 12             note of a rejoin -> SiteNote
@@ -31,6 +32,8 @@ public static partial class KeySchema
     internal static byte[] SettingChange(ulong number) => [SettingChangeTable, .. BytesOf(number)];
 
     internal static byte[] Staged(uint piece) => [StagedTable, .. BytesOf(piece)];
+
+    internal static byte[] StagedRound(ulong round) => [StagedTable, byte.MaxValue, .. BytesOf(round)];
 
     internal static byte[] SettingNumber(Setting setting) => [SettingNumberTable, .. Of(setting)];
 

@@ -9,9 +9,6 @@ public partial class MetadataReader
     /// <summary>All buckets that clients can name.</summary>
     internal IEnumerable<BucketRow> NamedBuckets() => StoredBuckets().Where(row => !row.Dropped);
 
-    internal IEnumerable<IdentityRow> AllIdentities()
-        => Walk([KeySchema.IdentityTable]).Select(row => IdentityRow.Parser.ParseFrom(row.Value));
-
     /// <summary>The bucket with this name, if it is the same bucket as the other site's.</summary>
     internal BucketRow? BucketWithUid(string name, Position? uid)
         => Bucket(name) is { Uid: not null } row && row.Uid.Equals(uid) ? row : null;

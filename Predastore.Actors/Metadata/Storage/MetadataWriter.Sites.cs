@@ -2,18 +2,10 @@ using System.Text;
 
 namespace Predastore.Actors.Metadata.Storage;
 
-/// <content>All settings of a site.</content>
+/// <content>The quotas among the settings of a site.</content>
 internal sealed partial class MetadataWriter
 {
-    /// <summary>The names of all settings, in the same order at every replica.</summary>
-    public List<Setting> SettingNames() =>
-    [
-        .. AllIdentities().Select(row => new Setting { Identity = row }.Name()),
-        .. NamedBuckets().Select(row => Setting.OfBucket(row.Name)),
-        .. QuotaNames(),
-    ];
-
-    /// <summary>Those of the quotas of accounts, which are few.</summary>
+    /// <summary>The names of the quotas of accounts, which are few.</summary>
     public List<Setting> QuotaNames()
     {
         // A cursor does not see the usage rows of this batch, and replicas cut their batches differently.

@@ -14,9 +14,6 @@ public sealed class GrowthSpecs
 {
     private const int TriesMax = 10;
 
-    // A standby puts changed settings in force all at once, which limitations.md says. Add nothing here.
-    private static readonly string[] Unbounded = ["change_site piece"];
-
     [Fact]
     public void Commands_of_the_golden_logs_should_stay_within_the_limits_in_a_large_store()
     {
@@ -49,7 +46,7 @@ public sealed class GrowthSpecs
         Assert.Multiple(
             () => Assert.Empty(Enum.GetValues<Op>().Except(tried)),
             () => Assert.Empty(acceptedAlone.Except(accepted)),
-            () => Assert.True(unbounded.SequenceEqual(Unbounded), string.Join(", ", unbounded)));
+            () => Assert.True(unbounded.Count == 0, string.Join(", ", unbounded)));
     }
 
     [Fact]

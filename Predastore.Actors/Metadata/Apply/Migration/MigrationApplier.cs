@@ -101,7 +101,7 @@ internal sealed class MigrationApplier(ApplyContext context, ReplicationApplier 
             Imported.AddTombstoneIfUnlisted(bucket, item);
     }
 
-    public void OnBucketDeleted(BucketRow bucket) => MigrationControl.DeleteRows(context.Rows, bucket);
+    public void OnBucketDeleted(BucketRow bucket) => MigrationControl.OnBucketDeleted(context, bucket);
 
     /// <summary>Call it once, after the command has succeeded.</summary>
     public void Commit() => _record?.Flush();

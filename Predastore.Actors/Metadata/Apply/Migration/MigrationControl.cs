@@ -14,26 +14,17 @@ internal sealed class MigrationControl(
 {
     private const int SweptPerCommandMax = 1000;
 
+    // What an ended migration may leave of a bucket, also its report.
+    private static readonly byte[] LeftTables =
+    [
+        KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,
+        KeySchema.VerifiedTable, KeySchema.ProofTable,
+    ];
+
     private readonly MetadataWriter _rows = context.Rows;
 
-    /// <summary>Deletes all that an ended migration has left of a bucket, also its report.</summary>
-    public static void DeleteRows(MetadataWriter rows, BucketRow bucket)
-    {
-        // Each start sets this flag.
-        if (!bucket.HasAliases)
-            return;
-
-        byte[] tables =
-        [
-            KeySchema.TombstoneTable, KeySchema.MigrationTable, KeySchema.ReconciledTable, KeySchema.MigrationNoteTable,
-            KeySchema.VerifiedTable, KeySchema.ProofTable,
-        ];
-        foreach (byte table in tables)
-        {
-            foreach ((byte[] key, _) in rows.Page(KeySchema.OfBucket(table, bucket.Id), [], int.MaxValue))
-                rows.Delete(key);
-        }
-    }
+    public static void OnBucketDeleted(ApplyContext context, BucketRow bucket)
+        => DeleteRows(context, bucket, context.HasFeature(Feature.StoreTasks) ? SweptPerCommandMax : int.MaxValue);
 
     public CommandResult Apply(ChangeMove change)
     {
@@ -77,6 +68,26 @@ internal sealed class MigrationControl(
         return new CommandResult { Bucket = bucket, Moves = new MigrationPage { Moves = { migration } } };
     }
 
+    // A table with more rows than the limit is left to a task.
+    private static void DeleteRows(ApplyContext context, BucketRow bucket, int limit)
+    {
+        // Each start sets this flag.
+        if (!bucket.HasAliases)
+            return;
+
+        foreach (byte[] prefix in LeftTables.Select(table => KeySchema.OfBucket(table, bucket.Id)))
+        {
+            List<(byte[] Key, byte[] Value)> page = context.Rows.Page(prefix, [], limit);
+            page.ForEach(row => context.Rows.Delete(row.Key));
+            if (page.Count == limit)
+                context.Core.StartTask(StoreTasks.Deleting(prefix));
+        }
+    }
+
+    // A rewind can bring a deleted bucket back, with its id, before the task has ended.
+    private bool IsDeletingRows(BucketRow bucket) => _rows.Site() is { } site
+        && LeftTables.Any(table => site.Tasks.Any(task => task.Prefix.Span.SequenceEqual(KeySchema.OfBucket(table, bucket.Id))));
+
     private CommandResult? Start(BucketRow bucket, string remote, bool currentOnly)
     {
         if (_rows.Remote(remote) is not { } source)
@@ -111,7 +122,10 @@ internal sealed class MigrationControl(
                 + "A move needs an empty bucket, so empty or delete it.");
         }
 
-        DeleteRows(_rows, bucket);
+        if (IsDeletingRows(bucket))
+            return InvalidState($"The records of the last migration of {bucket.Name} are being deleted. Try again in a minute.");
+
+        DeleteRows(context, bucket, int.MaxValue);
         record.Replace(new MigrationRow
         {
             Bucket = bucket.Name,

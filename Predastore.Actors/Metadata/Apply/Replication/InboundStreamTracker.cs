@@ -43,7 +43,7 @@ internal sealed class InboundStreamTracker(ApplyContext context)
         {
             // The source was restored, and its log indexes are those of another history.
             Assign(stream.FormerOrigins, [.. stream.FormerOrigins.TakeLast(FormerOriginsMax - 1), stream.Origin]);
-            tombstones.Clear();
+            tombstones.Clear(context);
             (stream.Origin, stream.LowWaterMark) = (header.Origin, 0);
         }
 
@@ -65,7 +65,7 @@ internal sealed class InboundStreamTracker(ApplyContext context)
 
     public void Remove(InboundStreamRow stream)
     {
-        new InboundTombstones(_rows, stream).Clear();
+        new InboundTombstones(_rows, stream).Clear(context);
         _rows.Delete(KeyOf(stream));
     }
 

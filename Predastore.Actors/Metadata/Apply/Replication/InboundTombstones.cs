@@ -45,7 +45,19 @@ internal sealed class InboundTombstones(MetadataWriter rows, InboundStreamRow st
 
     public void SweepBelowLowWaterMark() => Sweep(stream.LowWaterMark, SweptPerCommandMax);
 
-    public void Clear() => Sweep(ulong.MaxValue, int.MaxValue);
+    /// <summary>Many are left to a task, and the stream gets another id, under which it has none.</summary>
+    public void Clear(ApplyContext context)
+    {
+        if (stream.InboundTombstones <= SweptPerCommandMax || !context.HasFeature(Feature.StoreTasks))
+        {
+            Sweep(ulong.MaxValue, int.MaxValue);
+            return;
+        }
+
+        context.Core.StartTask(StoreTasks.Deleting(KeySchema.OfStream(KeySchema.InboundTombstoneTable, stream.Id)));
+        context.Core.StartTask(StoreTasks.Deleting(KeySchema.OfStream(KeySchema.InboundTombstoneIndexTable, stream.Id)));
+        (stream.Id, stream.InboundTombstones) = (++rows.Counters().LastLink, 0);
+    }
 
     private void Store(byte[] key, ulong? previous, ulong readIndex)
     {

@@ -1,19 +1,27 @@
 using Google.Protobuf;
 using Predastore.Actors.Metadata.Storage;
 using static Predastore.Actors.Metadata.Apply.CommandResults;
+using Kind = Predastore.Actors.Metadata.StoreTaskKind;
 
 namespace Predastore.Actors.Metadata.Apply.Sites;
 
 /// <summary>
 /// Receives settings at a standby. They do not fit into one log entry, but applying a part of them could grant access: a new
-/// Allow without the Deny that came before it. So pages are staged piece by piece, and the last piece applies all of them.
-/// Invariant: the settings in force are those that the primary had at one moment, except for new, empty buckets.
+/// Allow without the Deny that came before it. So pages are staged piece by piece, and the last piece starts the tasks that
+/// apply all of them. Invariant: the settings that a query returns are those that the primary had at one moment.
 /// </summary>
-internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
+internal sealed class SettingsInbox(ApplyContext context, StoreTasks tasks, SiteRow site)
 {
     private readonly MetadataWriter _rows = context.Rows;
 
-    public CommandResult? Stage(SiteRow site, SettingsPiece piece)
+    /// <summary>Goes back to the mark that is in force, so that the primary sends the staged pages again.</summary>
+    public static void Reset(MetadataWriter rows, SiteRow site)
+    {
+        DiscardPieces(rows, site.Inbox, from: 0);
+        site.Inbox = new SiteInbox { Staged = site.Settings?.Clone() };
+    }
+
+    public CommandResult? Stage(SettingsPiece piece)
     {
         if (site.Role != SiteRole.SiteStandby || piece.Page is not { } page)
             return InvalidState("This site is no standby.");
@@ -24,116 +32,90 @@ internal sealed class SettingsInbox(ApplyContext context, SettingsWriter writer)
         if (!site.Takes(page) || (piece.Number > 0 && (piece.Nonce != inbox.Nonce || piece.Number != inbox.OpenPieces)))
             return null;
         if (piece.Number == 0)
-            BeginPage(site, page, piece.Nonce);
+            BeginPage(inbox, page, piece.Nonce);
         if (!piece.Part.IsEmpty)
             _rows.PutRaw(KeySchema.Staged(inbox.Pieces + inbox.OpenPieces++), piece.Part.ToByteArray());
         site.HeardMs = context.TimeMs;
-        if (piece.Ends && !page.Last && context.HasFeature(Feature.StoreTasks))
-            Condense(inbox);
         if (piece.Ends)
-            (inbox.Pieces, inbox.OpenPieces, inbox.Staged.Number) = (inbox.Pieces + inbox.OpenPieces, 0, page.Until);
-        if (piece.Ends && page.Last)
-            ApplyStaged(site, page);
+            EndPage(inbox, page);
         return null;
     }
 
-    // A new series discards all that is staged. Any other page discards only the pieces of an unfinished one.
-    private void BeginPage(SiteRow site, SettingsPage page, ulong nonce)
-    {
-        SiteInbox inbox = site.Inbox;
-        if (!site.Continues(page))
-        {
-            DiscardPieces(inbox, from: 0);
-            (inbox.Staged, inbox.Whole) = (new SettingsMark { Series = page.Series, Number = page.After }, true);
-        }
-
-        DiscardPieces(inbox, from: inbox.Pieces);
-        inbox.Nonce = nonce;
-    }
-
-    private void DiscardPieces(SiteInbox inbox, uint from)
+    private static void DiscardPieces(MetadataWriter rows, SiteInbox inbox, uint from)
     {
         for (uint piece = from; piece < inbox.Pieces + inbox.OpenPieces; piece++)
-            _rows.Delete(KeySchema.Staged(piece));
+            rows.Delete(KeySchema.Staged(piece));
         (inbox.Pieces, inbox.OpenPieces) = (from, 0);
     }
 
-    // The last piece must not have to write every bucket of a large store. So a page keeps only those that change.
-    private void Condense(SiteInbox inbox)
+    // A new series discards all that is staged. Any other page discards only the pieces of an unfinished one.
+    private void BeginPage(SiteInbox inbox, SettingsPage page, ulong nonce)
     {
-        if (Parse(inbox.Pieces, inbox.OpenPieces) is not { } page
-            || context.MasterKeys.AdmitSecrets(page.Select(SecretOf)) is not null)
-            return;
-        var left = new SettingList();
-        foreach (Setting setting in page)
-            left.Items.Add(TryPutInForce(setting) ? new Setting(setting.Name()) { InForce = true } : setting);
-        DiscardPieces(inbox, from: inbox.Pieces);
-        _rows.Put(KeySchema.Staged(inbox.Pieces + inbox.OpenPieces++), left);
-    }
-
-    private bool TryPutInForce(Setting setting)
-    {
-        if (setting is not { Bucket: not null, Gone: false })
-            return false;
-        Setting current = _rows.Current(setting);
-        if (current.Gone)
+        if (!site.Continues(page))
         {
-            writer.Write([setting]);
-            return true;
+            DiscardPieces(_rows, inbox, from: 0);
+            (inbox.Staged, inbox.Whole) = (new SettingsMark { Series = page.Series, Number = page.After }, true);
+            inbox.Round = 0;
         }
 
-        // The primary sends no keys. The receiver has added one, for a bucket that is new.
-        current.Bucket.Keys.AddRange(setting.Bucket.Keys);
-        return current.Equals(setting);
+        DiscardPieces(_rows, inbox, from: inbox.Pieces);
+        inbox.Nonce = nonce;
     }
 
-    private void ApplyStaged(SiteRow site, SettingsPage lastPage)
+    private void EndPage(SiteInbox inbox, SettingsPage page)
     {
-        List<Setting>? settings = ReadStaged(site.Inbox);
-        DiscardPieces(site.Inbox, from: 0);
-        if (settings is null || context.MasterKeys.AdmitSecrets(settings.Select(SecretOf)) is not null)
+        (inbox.Pieces, inbox.OpenPieces, inbox.Staged.Number) = (inbox.Pieces + inbox.OpenPieces, 0, page.Until);
+        if (!page.Last && !context.HasFeature(Feature.StoreTasks))
+            return;
+        if (Parse(inbox.Pieces) is not { } settings
+            || context.MasterKeys.AdmitSecrets(settings.Select(setting => setting.Secret)) is not null)
         {
-            // Back at the mark that is in force, so the primary sends the pages again.
-            site.Inbox = new SiteInbox { Staged = site.Settings?.Clone() };
+            Reset(_rows, site);
             return;
         }
 
-        site.Inbox = new SiteInbox { Staged = site.Inbox.Staged.Clone() };
-        writer.Write(settings);
-        site.Settings = site.Inbox.Staged.Clone();
+        DiscardPieces(_rows, inbox, from: 0);
+        if (inbox.Round == 0 && (inbox.Whole || settings.Count > 0))
+        {
+            inbox.Round = context.Index;
+            tasks.ClearStagedBefore(inbox.Round);
+        }
 
+        foreach (Setting setting in settings)
+            _rows.Put([.. KeySchema.StagedRound(inbox.Round), .. KeySchema.Of(setting)], setting);
+        if (page.Last)
+            PutInForce(inbox, page);
+    }
+
+    private void PutInForce(SiteInbox inbox, SettingsPage lastPage)
+    {
         // A standby that was restored since may lack what the primary's recovery point relies on.
-        if (lastPage.UntilMs > 0 && lastPage.Origin == _rows.Counters().Origin)
-            site.UntilMs = lastPage.UntilMs;
+        inbox.UntilMs = lastPage.Origin == _rows.Counters().Origin ? lastPage.UntilMs : 0;
+        if (inbox.Whole)
+            tasks.Add(Kind.StageGoneIdentities, Kind.StageGoneBuckets, Kind.StageGoneQuotas);
+        if (inbox.Round != 0)
+            tasks.Add(Kind.RemoveOldIdentities, Kind.WriteStaged);
+        tasks.Add(Kind.EndStaged);
     }
 
-    private static ByteString? SecretOf(Setting setting)
-        => setting.Identity?.Secret ?? setting.Bucket?.Keys.FirstOrDefault()?.Blob;
-
-    // The last state of each setting that has to be written; null if the pieces are malformed.
-    private List<Setting>? ReadStaged(SiteInbox inbox)
-    {
-        if (Parse(first: 0, inbox.Pieces) is not { } staged)
-            return null;
-
-        // A bare name means "deleted". So a whole series deletes every setting that it does not mention.
-        var latest = new SortedDictionary<byte[], Setting>(ByteOrder.Instance);
-        foreach (Setting setting in (inbox.Whole ? _rows.SettingNames() : []).Concat(staged))
-            latest[KeySchema.Of(setting)] = setting;
-        return [.. latest.Values.Where(setting => !setting.InForce)];
-    }
-
-    // Null if the pieces are malformed.
-    private IList<Setting>? Parse(uint first, uint count)
+    // The last state of each setting in the pieces; null if they are malformed.
+    private ICollection<Setting>? Parse(uint pieces)
     {
         using var bytes = new MemoryStream();
-        for (uint piece = first; piece < first + count; piece++)
+        for (uint piece = 0; piece < pieces; piece++)
             bytes.Write(_rows.View.Get(KeySchema.Staged(piece)));
 
         try
         {
-            IList<Setting> settings = SettingList.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length).Items;
-            return settings.All(setting => setting.IsWellFormed) ? settings : null;
+            var latest = new SortedDictionary<byte[], Setting>(ByteOrder.Instance);
+            foreach (Setting setting in SettingList.Parser.ParseFrom(bytes.GetBuffer(), 0, (int)bytes.Length).Items)
+            {
+                if (!setting.IsWellFormed)
+                    return null;
+                latest[KeySchema.Of(setting)] = setting;
+            }
+
+            return latest.Values;
         }
         catch (InvalidProtocolBufferException)
         {

@@ -11,48 +11,70 @@ internal sealed class SettingsWriter(ApplyContext context, DroppedBuckets droppe
 {
     private readonly MetadataWriter _rows = context.Rows;
 
-    public void Write(List<Setting> settings)
-    {
-        WriteIdentities(settings.FindAll(setting => setting.Identity is not null));
-        foreach (Setting setting in settings)
-        {
-            if (setting.Bucket is { } bucket)
-                WriteBucket(bucket, setting.Gone);
-            else if (setting.Quota is { } usage)
-                _rows.ChangeAccountUsage(usage.Account).Quota = setting.Gone ? null : usage.Quota;
-        }
-    }
-
     /// <summary>Ends the sessions of a former pair. The other site keeps their key, and could make a token for anybody.</summary>
     public void RemoveSessionKey()
     {
-        if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId) is { } key)
-            WriteIdentities([new Setting { Identity = key, Gone = true }]);
+        if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, SiteRow.SessionKeyId) is not { } key)
+            return;
+        RemoveOld(key);
+        context.Identities.MarkChanged();
     }
 
-    private void WriteIdentities(List<Setting> settings)
+    /// <summary>A bare name means "deleted". So a whole series deletes every setting that it does not mention.</summary>
+    public void StageAsGone(byte[] round, Setting name)
     {
-        if (settings.Count == 0)
-            return;
+        byte[] key = [.. round, .. KeySchema.Of(name)];
+        if (_rows.View.Get(key) is null)
+            _rows.Put(key, name);
+    }
 
-        // Old rows go first, because a name may pass from one identity to another.
-        var identities = new IdentityTables(_rows.Now);
-        foreach (IdentityRow row in settings.Select(setting => setting.Identity))
-        {
-            if (identities.Find(row.Kind, row.Id) is not { } old)
-                continue;
-            row.UsedMs = old.UsedMs;
-            context.Identities.Delete(old);
-            MarkAccountChanged(old.Account);
-        }
-
-        foreach (IdentityRow row in settings.Where(setting => !setting.Gone).Select(setting => setting.Identity))
-        {
-            context.Identities.Put(row);
-            MarkAccountChanged(row.Account);
-        }
-
+    /// <summary>All old rows go first, because a name may pass from one identity to another.</summary>
+    public void RemoveOldIdentity(byte[] key, byte[] staged)
+    {
+        Setting setting = Setting.Parser.ParseFrom(staged);
+        if (RemoveOld(setting.Identity))
+            _rows.Put(key, setting);
         context.Identities.MarkChanged();
+    }
+
+    public void WriteStaged(byte[] key, byte[] staged)
+    {
+        Setting setting = Setting.Parser.ParseFrom(staged);
+
+        // A running master key rotation may have passed this row already. It retires no key meanwhile.
+        context.MasterKeys.AdmitSecrets([setting.Secret]);
+        Write(setting);
+        _rows.Delete(key);
+    }
+
+    /// <summary>An identity must have no old row.</summary>
+    public void Write(Setting setting)
+    {
+        if (setting.Bucket is { } bucket)
+        {
+            WriteBucket(bucket, setting.Gone);
+        }
+        else if (setting.Quota is { } usage)
+        {
+            _rows.ChangeAccountUsage(usage.Account).Quota = setting.Gone ? null : usage.Quota;
+        }
+        else if (!setting.Gone)
+        {
+            context.Identities.Put(setting.Identity);
+            MarkAccountChanged(setting.Identity.Account);
+            context.Identities.MarkChanged();
+        }
+    }
+
+    // The new row gets the local fields of the old one. False if there is none.
+    private bool RemoveOld(IdentityRow row)
+    {
+        if (new IdentityTables(_rows.Now).Find(row.Kind, row.Id) is not { } old)
+            return false;
+        row.UsedMs = old.UsedMs;
+        context.Identities.Delete(old);
+        MarkAccountChanged(old.Account);
+        return true;
     }
 
     private void MarkAccountChanged(string account)

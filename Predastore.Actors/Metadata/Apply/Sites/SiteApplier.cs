@@ -16,6 +16,9 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
 {
     private SettingChangeLog? _changeLog;
 
+    // The row that this command is changing and will store. A task that is started meanwhile joins its queue.
+    private SiteRow? _changing;
+
     private MetadataWriter Rows => context.Rows;
 
     private SettingChangeLog ChangeLog => _changeLog ??= new SettingChangeLog(context);
@@ -46,7 +49,10 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
 
         // Without a scan, a write to a bucket that has no stream yet would never be replicated.
         bool tookWrites = site.TakesWrites;
-        if (ApplyStep(site, change) is { } refusal)
+        _changing = site;
+        CommandResult? refusal = ApplyStep(site, change);
+        _changing = null;
+        if (refusal is not null)
             return refusal;
         site.AwaitsTasks = site.IsBusy && !tookWrites;
         if (change.HasPeerLevel)
@@ -64,14 +70,18 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
     public void Start(StoreTask task)
     {
         // An equal task has not begun yet.
-        SiteRow site = Rows.Site() ?? new SiteRow();
+        SiteRow site = _changing ?? Rows.Site() ?? new SiteRow();
         if (site.Tasks.Contains(task))
             return;
 
         // The tasks of a site's step run only in the commands of the site, whose changes of buckets are not sent to the standby.
         site.Tasks.Add(task);
+        if (_changing is not null)
+            return;
+        _changing = site;
         if (site.Tasks.Count == 1)
             new StoreTasks(context, replication, SuspendedRules, site).Resume();
+        _changing = null;
         if (site.Tasks.Count > 0)
             Rows.Put(KeySchema.Site, site);
     }
@@ -183,7 +193,7 @@ internal sealed class SiteApplier(ApplyContext context, ReplicationApplier repli
             Step.Leave => pairing.Leave(settings),
             Step.Resume => Always(tasks.Resume),
             Step.Confirm => Always(() => ChangeLog.Confirm(site, change.Confirm, tasks)),
-            Step.Piece => new SettingsInbox(context, settings).Stage(site, change.Piece),
+            Step.Piece => new SettingsInbox(context, tasks, site).Stage(change.Piece),
             Step.Sweep => dropped.Sweep(change.Sweep),
             Step.Meet => Always(() => roles.ObservePeer(change.Meet)),
             Step.DrainSeconds => roles.BeginSwitchover(change.DrainSeconds),

@@ -30,7 +30,7 @@ internal sealed class SitePairing(ApplyContext context, RoleEffects effects, Set
         if (new IdentityTables(_rows.Now).Find(IdentityType.IdentitySiteKey, Id) is null)
         {
             var key = new IdentityRow { Kind = IdentityType.IdentitySiteKey, Id = Id, Folded = Id, Secret = join.SessionKey };
-            settings.Write([new Setting { Identity = key }]);
+            settings.Write(new Setting { Identity = key });
         }
 
         SetPeer(join, ownsOddEpochs: true);
