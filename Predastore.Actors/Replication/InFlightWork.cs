@@ -59,7 +59,7 @@ internal sealed class InFlightWork(
             [.. page.GroupBy(row => row.Backlog.Key, StringComparer.Ordinal).Select(rows => rows.ToList())];
         foreach (List<BacklogVersion> batch in BatchesOf(byKey.Where(rows => !HasLargeVersion(rows))))
         {
-            IDisposable? permit = await AcquireAsync(read.Remote.Batches, TimeSpan.MaxValue).ConfigureAwait(false);
+            IDisposable? permit = await AcquireAsync(read.Remote.Batches, 1, TimeSpan.MaxValue).ConfigureAwait(false);
             await StartDeliveryAsync(read, batch, permit!).ConfigureAwait(false);
         }
 
@@ -67,9 +67,11 @@ internal sealed class InFlightWork(
         {
             // While long transfers hold all permits, the pass continues without its large versions.
             TimeSpan waitMax = _hasSkippedLarge ? TimeSpan.Zero : LargeWaitMax;
-            bool isShort = rows.Sum(row => (long)row.Backlog.Size) <= ReplicationLimits.ShortBytesMax;
-            Permits permits = isShort ? read.Remote.ShortTransfers : read.Remote.LargeTransfers;
-            if (await AcquireAsync(permits, waitMax).ConfigureAwait(false) is { } permit)
+            long bytes = rows.Sum(row => (long)row.Backlog.Size);
+            (Permits permits, long count) = bytes <= ReplicationLimits.ShortBytesMax
+                ? (read.Remote.ShortTransfers, (Math.Max(bytes - 1, 0) >> 20) + 1)
+                : (read.Remote.LargeTransfers, 1);
+            if (await AcquireAsync(permits, count, waitMax).ConfigureAwait(false) is { } permit)
                 await StartDeliveryAsync(read, rows, permit).ConfigureAwait(false);
             else
                 _hasSkippedLarge = true;
@@ -130,12 +132,12 @@ internal sealed class InFlightWork(
     }
 
     // Returns null on timeout. Every request of a delivery has a timeout too, so permits are always released.
-    private async Task<IDisposable?> AcquireAsync(Permits permits, TimeSpan waitMax)
+    private async Task<IDisposable?> AcquireAsync(Permits permits, long count, TimeSpan waitMax)
     {
         long startedAt = time.GetTimestamp();
         while (true)
         {
-            IDisposable? permit = permits.TryTake(1);
+            IDisposable? permit = permits.TryTake(count);
             if (permit is not null || time.GetElapsedTime(startedAt) >= waitMax)
                 return permit;
             await time.PauseAsync(PermitPollInterval, _stopping.Token).ConfigureAwait(false);

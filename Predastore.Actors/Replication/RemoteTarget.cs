@@ -27,8 +27,9 @@ internal sealed class RemoteTarget(
     /// <summary>Limits the keys in flight whose versions need requests of their own.</summary>
     public Permits LargeTransfers { get; } = previous?.LargeTransfers ?? new Permits(8);
 
-    /// <summary>The same for keys with few such bytes. A distant link needs many of them to be full.</summary>
-    public Permits ShortTransfers { get; } = previous?.ShortTransfers ?? new Permits(MachineLimits.Current.Scaled(64, least: 8));
+    /// <summary>Limits the MiB in flight of keys with few such bytes. A distant link needs many of them to be full.</summary>
+    public Permits ShortTransfers { get; }
+        = previous?.ShortTransfers ?? new Permits(MachineLimits.Current.Scaled(128, least: 16));
 
     /// <summary>A change of the row ends the suspensions of nodes, because it may have removed their cause.</summary>
     public TransferDispatcher? Transfers { get; } = nodes is null ? null : new TransferDispatcher(nodes, row.Name, time);
