@@ -26,7 +26,8 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, CallDispatcher 
     public async Task HandleAsync(HttpContext http, string raw)
     {
         RequestRecord.Of(http)?.Call = AuditedCall.OfAdmin(raw.Split('?')[0][Prefix.Length..], changes: false, body: default);
-        string route = RawTarget.Parse(raw).Path[Prefix.Length..];
+        RawTarget target = RawTarget.Parse(raw);
+        string route = target.Path[Prefix.Length..];
         AdminAction? action = actions.Find(route);
         try
         {
@@ -55,6 +56,9 @@ internal sealed class AdminDoor(AdminActions actions, Gate gate, CallDispatcher 
                 throw new AdminException(
                     AdminFault.Invalid, $"{route} must be sent with POST{(contract.Changes ? "" : " or GET")}.");
             }
+
+            if (!target.Parameters.IsEmpty)
+                throw new AdminException(AdminFault.Invalid, $"{route} takes no query string. Send its fields in a JSON body.");
         }
 
         async Task<ApiResponse?> RunAsync(AdmittedCall call)

@@ -103,6 +103,7 @@ public sealed partial class AdminDoorSpecs
     [Theory]
     [InlineData("GET", "/_/admin/test/change", "", 400, "POST")]
     [InlineData("PUT", "/_/admin/test/echo", "", 400, "POST or GET")]
+    [InlineData("GET", "/_/admin/test/echo?say=a", "", 400, "takes no query string")]
     [InlineData("POST", "/_/admin/test/echo", "{", 400, "is not valid for this action")]
     [InlineData("POST", "/_/admin/test/echo", "null", 400, "null")]
     [InlineData("POST", "/_/admin/test/nothing", "", 404, "test/change, test/echo")]

@@ -25,8 +25,8 @@ internal sealed class AdminReference
         ## Calling the API
 
         Send `POST /_/admin/ACTION` to the S3 port of any node, with a JSON body of at most 256 KiB. An empty body is
-        treated as `{}`, and read-only actions also accept GET. An action that changes state refuses unknown or repeated fields,
-        unknown parameters of identity actions, and unknown IDs. Its error names them.
+        treated as `{}`, and read-only actions also accept GET. A query string is refused. An action that changes state refuses
+        unknown or repeated fields, unknown parameters of identity actions, and unknown IDs. Its error names them.
 
         Sign the request with Signature Version 4, as for S3, using the root key or a key with the [permission](#permissions).
         The signature must be in the `Authorization` header and must cover the body. Any other request gets 403.

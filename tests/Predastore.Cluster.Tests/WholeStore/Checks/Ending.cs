@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Predastore.Cluster.Tests.WholeStore.Client;
 using Predastore.Cluster.Tests.WholeStore.Model;
@@ -60,8 +61,8 @@ internal static class Ending
         string? after = null;
         do
         {
-            var request = new Request("GET", "_", "admin/rewind/status");
-            Response response = await run.Gateway.MustAsync(after is null ? request : request.Ask("after", after));
+            byte[] body = JsonSerializer.SerializeToUtf8Bytes(new JsonObject { ["after"] = after });
+            Response response = await run.Gateway.MustAsync(new Request("POST", "_", "admin/rewind/status") { Body = body });
             JsonNode page = JsonNode.Parse(response.Body)!;
             buckets.AddRange(page["buckets"].Items());
             after = (string?)page["next"];
