@@ -11,7 +11,8 @@ namespace Predastore.Actors.Metadata.Apply;
 /// <summary>
 /// The work that grows with the store: each task visits the rows of one table. One command does only a limited part, because all
 /// writes wait for it, and its rows must fit into the memory of every replica. The rest is stored in the site's row, and any node
-/// resumes it. Invariant: tasks run in the order in which they were added. Below their feature level they run to their end.
+/// resumes it. Invariant: tasks run in the order in which they were added, except for those that put settings in force. Below
+/// their feature level they run to their end.
 /// </summary>
 internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replication, SuspendedRules rules, SiteRow site)
 {
@@ -45,10 +46,22 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
 
     /// <summary>Deletes the entries of the change log above the confirmed number, up to and including another.</summary>
     public void TruncateChanges(ulong until)
-        => Add(Kind.TruncateChanges, KeySchema.SettingChange(site.Confirmed + 1), KeySchema.SettingChange(until));
+    {
+        byte[] from = KeySchema.SettingChange(site.Confirmed + 1);
+        site.Tasks.Add(Between(Kind.TruncateChanges, from, KeySchema.SettingChange(until)));
+        Resume();
+    }
 
     /// <summary>Deletes the staged settings of earlier rounds, which were given up.</summary>
-    public void ClearStagedBefore(ulong round) => Add(Kind.ClearStaged, KeySchema.StagedRound(0), KeySchema.StagedRound(round));
+    public void ClearStagedBefore(ulong round)
+        => AddUrgent(Between(Kind.ClearStaged, KeySchema.StagedRound(0), KeySchema.StagedRound(round)));
+
+    /// <summary>Begins tasks ahead of those that the site does not wait for, so that no revoked key waits.</summary>
+    public void AddUrgent(params ReadOnlySpan<Kind> kinds)
+    {
+        foreach (Kind kind in kinds)
+            AddUrgent(new StoreTask { Kind = kind });
+    }
 
     public void Resume()
     {
@@ -56,10 +69,14 @@ internal sealed class StoreTasks(ApplyContext context, ReplicationApplier replic
             site.Tasks.RemoveAt(0);
     }
 
-    private void Add(Kind kind, byte[] from, byte[] until)
+    private static StoreTask Between(Kind kind, byte[] from, byte[] until)
+        => new() { Kind = kind, From = ByteString.CopyFrom(from), Until = ByteString.CopyFrom(until) };
+
+    private void AddUrgent(StoreTask task)
     {
-        site.Tasks.Add(new StoreTask { Kind = kind, From = ByteString.CopyFrom(from), Until = ByteString.CopyFrom(until) });
-        Resume();
+        site.Tasks.Insert(site.Tasks.TakeWhile(earlier => earlier.Kind < Kind.Index).Count(), task);
+        while (site.IsBusy && TryFinish(site.Tasks[0]))
+            site.Tasks.RemoveAt(0);
     }
 
     private bool TryFinish(StoreTask task)

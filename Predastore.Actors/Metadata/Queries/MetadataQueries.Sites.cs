@@ -92,7 +92,8 @@ public sealed partial class MetadataQueries
         (int buckets, long bytes) = (0, 0);
         foreach ((byte[] key, byte[] value) in _rows.Walk([KeySchema.SuspendedRulesTable], from.ToByteArray()))
         {
-            if (++buckets > RowsMax || bytes > RowMemory.PageBytesMax)
+            // A node of an older release would not ask for the next page.
+            if ((++buckets > RowsMax || bytes > RowMemory.PageBytesMax) && _rows.Cluster()!.FeatureLevel >= Feature.StoreTasks)
             {
                 page.NeedsFrom = ByteString.CopyFrom(key);
                 yield break;

@@ -89,8 +89,9 @@ public sealed partial class MetadataQueries(IKvView view)
     private static QueryResult Refuse(ResultCode code, string message = "") => new() { Code = code, Message = message };
 
     // True if a gateway may decide by the result who has access.
-    private static bool ShowsSettings(Query query, QueryResult result) => result.Bucket is not null || query.OpCase
-        is Query.OpOneofCase.ListBuckets or Query.OpOneofCase.FindIdentities or Query.OpOneofCase.ListIdentities;
+    private static bool ShowsSettings(Query query, QueryResult result) => result.Bucket is not null || query
+        is { ListBuckets: not null } or { FindIdentities: not null } or { ListIdentities: not null }
+        or { GetSite.SessionKey: true };
 
     private static int Limit(uint wanted, int max) => wanted == 0 ? max : (int)Math.Min(wanted, (uint)max);
 

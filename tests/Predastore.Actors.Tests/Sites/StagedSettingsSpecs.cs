@@ -13,18 +13,18 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
 {
     private const int Keys = 1200;
 
-    public StagedSettingsSpecs() => _pair.Upgrade(FeatureLevels.Max);
-
     private SiteRow Standby => West.View.Row;
 
     [Fact]
     public async Task Queries_should_show_all_old_settings_or_all_new_ones()
     {
+        await JoinAtAsync(FeatureLevels.Max);
         East.Make("data");
-        await _pair.JoinAsync();
+        await _pair.RunAsync();
         int joined = West.Bench.Log.Count;
         AddKeys();
         East.Must(new Command { UpdateBucket = new UpdateBucket { Name = "data", Acl = "public-read" } });
+        Resend();
         await _pair.RunAsync();
 
         using var replay = new Bench(initialise: false);
@@ -35,6 +35,8 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
             replay.Store.Apply([entry]);
             var find = new FindIdentities { Names = { new IdentityName { Kind = IdentityType.IdentityKey, Id = "key-0000" } } };
             QueryResult key = replay.Ask(new Query { FindIdentities = find }), read = replay.Get("data", "none");
+            QueryResult sessions = replay.Ask(new Query { GetSite = new GetSite { SessionKey = true } });
+            Assert.NotEqual(ByteString.Empty, sessions.Site?.SessionKey);
             seen.Add($"{key.Identities.FirstOrDefault()?.Id ?? $"{key.Code}"}/{read.Bucket?.Acl ?? $"{read.Code}"}");
         }
 
@@ -46,11 +48,11 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     [Fact]
     public async Task New_series_should_forget_the_pages_of_the_one_before()
     {
-        await _pair.JoinAsync();
+        await JoinAtAsync(FeatureLevels.Max);
         AddKeys();
         await StageWithoutLastPageAsync();
         East.SetKey("key-0000", secret: null);
-        East.Must(new Command { ChangeSite = new() { Era = 1, Resend = new ResendSite { Peer = West.View.State } } });
+        Resend();
 
         await _pair.RunAsync();
 
@@ -60,7 +62,7 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     [Fact]
     public async Task Retiring_a_master_key_should_discard_the_settings_that_are_staged_under_it()
     {
-        await _pair.JoinAsync();
+        await JoinAtAsync(FeatureLevels.Max);
         AddKeys();
         await StageWithoutLastPageAsync();
 
@@ -74,12 +76,11 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     [Fact]
     public async Task Master_key_should_stay_while_settings_are_put_in_force()
     {
-        await _pair.JoinAsync();
+        await JoinAtAsync(FeatureLevels.Max);
         AddKeys();
         await StageWithoutLastPageAsync();
         SettingsMark staged = Standby.Inbox.Staged;
-        var last = new SettingsPage { Series = staged.Series, After = staged.Number, Until = staged.Number, Last = true };
-        West.Must(new Command { ChangeSite = new() { Era = 1, Piece = new() { Page = last, Ends = true } } });
+        SendLastPage();
 
         Assert.Equal(ResultCode.ResultConflict, RetireMasterKey());
 
@@ -88,9 +89,24 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     }
 
     [Fact]
-    public async Task Needs_should_name_a_rule_behind_many_that_this_site_can_run()
+    public async Task Revoked_key_should_not_wait_for_the_background_tasks_of_the_standby()
     {
-        await _pair.JoinAsync();
+        await JoinAtAsync(Feature.StoreTasks - 1);
+        AddKeys();
+        await _pair.RunAsync();
+        West.Must(new Command { RaiseLevel = new RaiseLevel { Level = Feature.StoreTasks } });
+
+        SendLastPage(new Setting { Identity = new() { Kind = IdentityType.IdentityKey, Id = "key-0000" }, Gone = true });
+
+        Assert.Equal((null, false, true), (West.SecretOf("key-0000"), Standby.IsBusy, Standby.Tasks.Count > 0));
+    }
+
+    [Theory]
+    [InlineData(Feature.StoreTasks - 1, 1)]
+    [InlineData(Feature.StoreTasks, 0)]
+    public async Task Needs_should_name_a_rule_behind_many_that_this_site_can_run(uint level, int onFirstPage)
+    {
+        await JoinAtAsync(level);
         foreach (TestSite site in (TestSite[])[East, West])
         {
             var allowed = new RemoteAllowance { Account = "me", Pattern = site == East ? "*" : "bucket-*" };
@@ -109,9 +125,26 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
 
         await _pair.RunAsync(withObjects: false);
 
-        Assert.Empty(West.View.Page.Needs);
+        Assert.Equal(onFirstPage, West.View.Page.Needs.Count);
         SiteView view = await West.Parts.ReadAsync(new GetSite { Needs = true }, default);
         Assert.StartsWith("The bucket other replicates to copy/other", Assert.Single(view.Page.Needs));
+    }
+
+    private Task JoinAtAsync(uint level)
+    {
+        _pair.Upgrade(level);
+        return _pair.JoinAsync();
+    }
+
+    private void Resend()
+        => East.Must(new Command { ChangeSite = new() { Era = 1, Resend = new ResendSite { Peer = West.View.State } } });
+
+    private void SendLastPage(params Setting[] settings)
+    {
+        SettingsMark staged = Standby.Inbox.Staged;
+        var last = new SettingsPage { Series = staged.Series, After = staged.Number, Until = staged.Number, Last = true };
+        ByteString part = new SettingList { Items = { settings } }.ToByteString();
+        West.Must(new Command { ChangeSite = new() { Era = 1, Piece = new() { Page = last, Part = part, Ends = true } } });
     }
 
     private void AddKeys()

@@ -92,10 +92,10 @@ internal sealed class SettingsInbox(ApplyContext context, StoreTasks tasks, Site
         // A standby that was restored since may lack what the primary's recovery point relies on.
         inbox.UntilMs = lastPage.Origin == _rows.Counters().Origin ? lastPage.UntilMs : 0;
         if (inbox.Whole)
-            tasks.Add(Kind.StageGoneIdentities, Kind.StageGoneBuckets, Kind.StageGoneQuotas);
+            tasks.AddUrgent(Kind.StageGoneIdentities, Kind.StageGoneBuckets, Kind.StageGoneQuotas);
         if (inbox.Round != 0)
-            tasks.Add(Kind.RemoveOldIdentities, Kind.WriteStaged);
-        tasks.Add(Kind.EndStaged);
+            tasks.AddUrgent(Kind.RemoveOldIdentities, Kind.WriteStaged);
+        tasks.AddUrgent(Kind.EndStaged);
     }
 
     // The last state of each setting in the pieces; null if they are malformed.
