@@ -49,14 +49,15 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     public async Task New_series_should_forget_the_pages_of_the_one_before()
     {
         await JoinAtAsync(FeatureLevels.Max);
-        AddKeys();
-        await StageWithoutLastPageAsync();
-        East.SetKey("key-0000", secret: null);
+        var stale = new IdentityRow { Kind = IdentityType.IdentityKey, Id = "stale", Secret = West.Wrap("secret") };
+        SendPage(isLast: false, new Setting { Identity = stale });
+        Assert.Equal(1, StagedRows());
+        East.SetKey("kept", "secret");
         Resend();
 
         await _pair.RunAsync();
 
-        Assert.Equal((null, "secret", 0), (West.SecretOf("key-0000"), West.SecretOf("key-0001"), StagedRows()));
+        Assert.Equal((null, "secret", 0), (West.SecretOf("stale"), West.SecretOf("kept"), StagedRows()));
     }
 
     [Fact]
@@ -68,9 +69,9 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
 
         Assert.Equal(ResultCode.ResultOk, RetireMasterKey());
 
-        // The test's receiver still wraps under the retired key, so no later page is accepted either.
-        await _pair.RunAsync();
-        Assert.Equal((null, 0ul), (West.SecretOf("key-0000"), Standby.Inbox.Round));
+        SendPage(isLast: true);
+        await West.RoundAsync();
+        Assert.Equal((null, false), (West.SecretOf("key-0000"), Standby.IsBusy));
     }
 
     [Fact]
@@ -80,7 +81,7 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
         AddKeys();
         await StageWithoutLastPageAsync();
         SettingsMark staged = Standby.Inbox.Staged;
-        SendLastPage();
+        SendPage(isLast: true);
 
         Assert.Equal(ResultCode.ResultConflict, RetireMasterKey());
 
@@ -96,7 +97,8 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
         await _pair.RunAsync();
         West.Must(new Command { RaiseLevel = new RaiseLevel { Level = Feature.StoreTasks } });
 
-        SendLastPage(new Setting { Identity = new() { Kind = IdentityType.IdentityKey, Id = "key-0000" }, Gone = true });
+        var revoked = new IdentityRow { Kind = IdentityType.IdentityKey, Id = "key-0000" };
+        SendPage(isLast: true, new Setting { Identity = revoked, Gone = true });
 
         Assert.Equal((null, false, true), (West.SecretOf("key-0000"), Standby.IsBusy, Standby.Tasks.Count > 0));
     }
@@ -139,12 +141,12 @@ public sealed class StagedSettingsSpecs : SitePairSpecs
     private void Resend()
         => East.Must(new Command { ChangeSite = new() { Era = 1, Resend = new ResendSite { Peer = West.View.State } } });
 
-    private void SendLastPage(params Setting[] settings)
+    private void SendPage(bool isLast, params Setting[] settings)
     {
         SettingsMark staged = Standby.Inbox.Staged;
-        var last = new SettingsPage { Series = staged.Series, After = staged.Number, Until = staged.Number, Last = true };
+        var page = new SettingsPage { Series = staged.Series, After = staged.Number, Until = staged.Number, Last = isLast };
         ByteString part = new SettingList { Items = { settings } }.ToByteString();
-        West.Must(new Command { ChangeSite = new() { Era = 1, Piece = new() { Page = last, Part = part, Ends = true } } });
+        West.Must(new Command { ChangeSite = new() { Era = 1, Piece = new() { Page = page, Part = part, Ends = true } } });
     }
 
     private void AddKeys()
