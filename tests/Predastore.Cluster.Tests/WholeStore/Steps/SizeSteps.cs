@@ -8,7 +8,7 @@ namespace Predastore.Cluster.Tests.WholeStore.Steps;
 /// <summary>Steps whose result must not depend on the number of clients, buckets or delete markers.</summary>
 internal static class SizeSteps
 {
-    private const int RecoveryPointSeconds = 30, BackgroundSeconds = 60;
+    private const int RecoveryPointSeconds = 30;
 
     // A page reads some thousand rows. The other work of the server counts too.
     private static readonly TimeSpan PageCpuMax = TimeSpan.FromMilliseconds(400);
@@ -87,18 +87,17 @@ internal static class SizeSteps
         return true;
     }
 
-    // Background work adds to a measurement, for many seconds after an upgrade. It never subtracts, so the cheapest read counts.
+    // Background work can add to one measurement, so the cheapest of three counts.
     private static async Task<Response> ReadPageAsync(Run run, Request listing)
     {
-        Response? page = null;
-        await Finding.UnlessWithinAsync(BackgroundSeconds, "a request does unbounded work", async () =>
+        for (int reads = 1; ; reads++)
         {
             TimeSpan before = run.Site[run.Site.Hosts[0]].CpuTime;
-            page = await run.Gateway.MustAsync(listing);
+            Response page = await run.Gateway.MustAsync(listing);
             TimeSpan used = run.Site[run.Site.Hosts[0]].CpuTime - before;
-            run.Log($"the page took {used.TotalSeconds:0.00} s of CPU");
-            return used <= PageCpuMax ? null : $"{listing} took {used.TotalSeconds:0.0} s of CPU";
-        });
-        return page!;
+            if (used <= PageCpuMax)
+                return page;
+            Finding.Unless(reads < 3, "a request does unbounded work", () => $"{listing} took {used.TotalSeconds:0.0} s of CPU");
+        }
     }
 }
