@@ -17,8 +17,8 @@ public sealed record S3Limits
     /// <summary>Gives the memory of the requests in progress.</summary>
     public MachineLimits Machine { get; init; } = MachineLimits.Current;
 
-    /// <summary>Time for a TLS handshake.</summary>
-    public TimeSpan Handshake { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>Time for a TLS handshake. Thousands of them at once share the CPU of both ends, so each takes as long as all.</summary>
+    public TimeSpan Handshake { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>Time for a request's line and headers.</summary>
     public TimeSpan Headers { get; init; } = TimeSpan.FromSeconds(10);

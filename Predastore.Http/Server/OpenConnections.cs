@@ -62,8 +62,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
     /// <summary>Counts a connection until it has ended.</summary>
     public async Task HoldAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        var connection = new Connection(
-            context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>(), time.GetTimestamp());
+        var connection = new Connection(context, time.GetTimestamp());
         context.Features.Set(connection);
         lock (_lock)
             _connections.Add(connection);
@@ -82,6 +81,16 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
             }
         }
     }
+
+    /// <summary>Notes that a client has begun its TLS handshake. It may send a request before the server sees the end of it.</summary>
+    public void BeginHandshake(ConnectionContext context) => Enter(context, Phase.Handshake);
+
+    /// <summary>The step of a connection after TLS, or in its place.</summary>
+    public ConnectionDelegate BeforeHttp(ConnectionDelegate next) => context =>
+    {
+        Enter(context, Phase.Http);
+        return next(context);
+    };
 
     /// <summary>Carries out a request. It is the last of its connection if the server stops, or another client waits.</summary>
     public async Task ServeAsync(HttpContext http, RequestDelegate serve)
@@ -102,7 +111,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
                 return Task.CompletedTask;
             });
         else if (_room is not null)
-            connection.Lifetime.RequestClose();
+            connection.End();
         try
         {
             await serve(http);
@@ -131,6 +140,13 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         }
     }
 
+    private void Enter(ConnectionContext context, Phase phase)
+    {
+        Connection connection = context.Features.GetRequiredFeature<Connection>();
+        lock (_lock)
+            (connection.Phase, connection.IdleSince) = (phase, time.GetTimestamp());
+    }
+
     // Returns how many connections are open.
     private int End(Func<IEnumerable<Connection>, IEnumerable<Connection>> choose)
     {
@@ -145,11 +161,11 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         }
 
         foreach (Connection connection in ending)
-            connection.Lifetime.RequestClose();
+            connection.End();
         return open;
     }
 
-    private bool IsIdleInCrowd(Connection connection) => connection.Requests == 0
+    private bool IsIdleInCrowd(Connection connection) => connection is { Requests: 0, Phase: not Phase.Handshake }
         && time.GetElapsedTime(connection.IdleSince) >= limits.IdleWhenFull * (connection.HasServed ? 1 : 2);
 
     // Over HTTP/2 requests that are under way go on: the client is told to begin no more of them.
@@ -157,9 +173,19 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         ? connection.IsHttp2
         : isLast || time.GetElapsedTime(connection.IdleSince) >= (connection.HasServed ? IdleMax : FirstRequestMax);
 
-    private sealed class Connection(IConnectionLifetimeNotificationFeature lifetime, long openedAt)
+    private enum Phase
     {
-        public IConnectionLifetimeNotificationFeature Lifetime => lifetime;
+        Connected,
+        Handshake,
+        Http,
+    }
+
+    private sealed class Connection(ConnectionContext context, long openedAt)
+    {
+        private readonly IConnectionLifetimeNotificationFeature _lifetime =
+            context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>();
+
+        public Phase Phase { get; set; }
 
         public int Requests { get; set; }
 
@@ -170,5 +196,14 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         public bool AskedToEnd { get; set; }
 
         public long IdleSince { get; set; } = openedAt;
+
+        // Only the HTTP layer reacts to a request to close.
+        public void End()
+        {
+            if (Phase == Phase.Http)
+                _lifetime.RequestClose();
+            else
+                context.Abort();
+        }
     }
 }

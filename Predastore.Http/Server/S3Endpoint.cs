@@ -189,7 +189,8 @@ public sealed class S3Endpoint : IAsyncDisposable
         if (options.Endpoint is not null)
         {
             kestrel.Listen(options.Endpoint, listen
-                => UseHttps(https = listen, options).Use(Http10Reader.Before).Use(ClosedConnectionReader.Before));
+                => UseHttps(https = listen, options, connections)
+                    .Use(connections.BeforeHttp).Use(Http10Reader.Before).Use(ClosedConnectionReader.Before));
         }
 
         if (options.Console is not null)
@@ -200,10 +201,10 @@ public sealed class S3Endpoint : IAsyncDisposable
                 if (!options.IsConsolePlain)
                 {
                     listen.Use(next => connection => PlainVisitors.ServeAsync(connection, next, options.Limits.Handshake));
-                    UseHttps(listen, options);
+                    UseHttps(listen, options, connections);
                 }
 
-                listen.Use(ConsoleDoor.Mark).Use(ClosedConnectionReader.Before);
+                listen.Use(connections.BeforeHttp).Use(ConsoleDoor.Mark).Use(ClosedConnectionReader.Before);
             });
         }
 
@@ -212,14 +213,14 @@ public sealed class S3Endpoint : IAsyncDisposable
             kestrel.Listen(options.Plain, listen =>
             {
                 (plain = listen).Protocols = HttpProtocols.Http1;
-                listen.Use(Http10Reader.Before).Use(ClosedConnectionReader.Before);
+                listen.Use(connections.BeforeHttp).Use(Http10Reader.Before).Use(ClosedConnectionReader.Before);
             });
         }
 
         return (options.IsConsolePlain ? plain : https, console);
     }
 
-    private static IConnectionBuilder UseHttps(ListenOptions listen, S3EndpointOptions options)
+    private static IConnectionBuilder UseHttps(ListenOptions listen, S3EndpointOptions options, OpenConnections connections)
     {
         SslStreamCertificateContext? only = options.CertificateFor is null
             ? SslStreamCertificateContext.Create(options.Certificate!, additionalCertificates: null, offline: true)
@@ -252,7 +253,10 @@ public sealed class S3Endpoint : IAsyncDisposable
         }).Use(TlsClosing.Before);
 
         SslStreamCertificateContext CertificateFor(ConnectionContext connection, string? name)
-            => only ?? options.CertificateFor!(DialledBy(connection, name));
+        {
+            connections.BeginHandshake(connection);
+            return only ?? options.CertificateFor!(DialledBy(connection, name));
+        }
     }
 
     // A client that dials an address sends no name.

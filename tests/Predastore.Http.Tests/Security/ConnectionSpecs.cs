@@ -47,7 +47,7 @@ public sealed class ConnectionSpecs : IAsyncLifetime
     {
         var limits = new S3Limits();
         Assert.Equal(TimeSpan.FromSeconds(10), limits.Headers);
-        Assert.Equal(TimeSpan.FromSeconds(10), limits.Handshake);
+        Assert.Equal(TimeSpan.FromSeconds(60), limits.Handshake);
         Assert.Equal(TimeSpan.FromSeconds(120), limits.Idle);
         Assert.Equal(TimeSpan.FromSeconds(30), limits.BodyIdle);
         Assert.Equal((20_000, 5), (limits.ConnectionsMax, limits.IdleWhenFull.TotalSeconds));
