@@ -155,9 +155,9 @@ internal sealed class Gateway(Site site, Connections connections, Action<string>
         => JsonNode.Parse((await MustAsync(new Request("GET", "_", "admin/" + action))).Body)!;
 
     /// <summary>Reads a path that may fail at any time. Returns null if it does.</summary>
-    public async Task<Response?> PeekAsync(Member host, string path, Caller caller)
+    public async Task<Response?> PeekAsync(Member host, string path, Caller caller, int seconds = 15)
         => await connections.SendAsync(
-            site.Url(host), new Request("GET", "_", path) { Caller = caller }, TimeSpan.FromSeconds(15))
+            site.Url(host), new Request("GET", "_", path) { Caller = caller }, TimeSpan.FromSeconds(seconds))
             is { IsSuccess: true } response ? response : null;
 
     public async Task<JsonNode?> StatusAsync(Member host)

@@ -91,7 +91,9 @@ internal static class Health
 
         if (!countsShards)
             return null;
-        Response? census = await gateway.PeekAsync(gateway.Site.Hosts[0], "admin/census", Caller.Root);
+
+        // It asks about 64 partitions in turn, so a delay between the hosts counts a few hundred times.
+        Response? census = await gateway.PeekAsync(gateway.Site.Hosts[0], "admin/census", Caller.Root, HealSeconds);
         return census is not null && JsonNode.Parse(census.Body) is { } count && (bool)count["complete"]!
             && (long)count["narrow"]! == 0
             ? null
