@@ -33,6 +33,8 @@ JOBS=${TEST_JOBS:-2}
 PART=${TEST_PART:-1/1}
 CONFIGURATION=${TEST_CONFIGURATION:-Release}
 ANALYZERS=${TEST_ANALYZERS:-false}
+# The compiler cannot run the few style rules of .editorconfig without the editor's hints, which take a fifth of the build's time.
+STYLE_RULES=false
 # Ends a test that blocks without any deadline.
 HANG_LIMIT=10m
 # The simulation and the native compiler share what the other tests leave. The simulation has less to do, so it ends first.
@@ -40,7 +42,7 @@ COMPUTE_NICE=10
 PROGRESS_SECONDS=10
 case ${1:-} in
   --ci) MODE=gate CHOSEN_TIERS=(Quick Gate) ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=60 && shift ;;
-  --full) MODE=full CHOSEN_TIERS=(Quick Gate Full) ANALYZERS=${TEST_ANALYZERS:-true} PROGRESS_SECONDS=120 && shift ;;
+  --full) MODE=full CHOSEN_TIERS=(Quick Gate Full) ANALYZERS=${TEST_ANALYZERS:-true} STYLE_RULES=true PROGRESS_SECONDS=120 && shift ;;
   --long) MODE=long CHOSEN_TIERS=(Long) HANG_LIMIT=70m PROGRESS_SECONDS=120 && shift ;;
 esac
 if [[ " $*" == *" -"* ]]; then
@@ -83,7 +85,7 @@ yield_cores() {
 build_projects() {
   local project stale=() started=$SECONDS phase=build log=$RESULTS/build.log
   # A build without the analyzers does not stand for one with them.
-  local stamps=$ROOT/artifacts/built-$CONFIGURATION-analyzers-$ANALYZERS
+  local stamps=$ROOT/artifacts/built-$CONFIGURATION-analyzers-$ANALYZERS-style-$STYLE_RULES
   for project in "$@"; do
     if sources_newer_than "$stamps/${project##*/}" || [[ $ROOT/.editorconfig -nt $stamps/${project##*/} ]]; then
       stale+=("${project##*/}")
@@ -95,8 +97,8 @@ build_projects() {
   : > "$RESULTS/stamp"
   write_solution_filter "${stale[@]}" > "$RESULTS/tests.slnf"
   [[ $ANALYZERS != true ]] || phase+=" with analyzers"
-  if ! timed "$phase" \
-    compile build "$RESULTS/tests.slnf" -c "$CONFIGURATION" -v minimal -p:RunAnalyzers="$ANALYZERS" > "$log" 2>&1; then
+  if ! timed "$phase" compile build "$RESULTS/tests.slnf" -c "$CONFIGURATION" -v minimal \
+    -p:RunAnalyzers="$ANALYZERS" -p:EnforceCodeStyleInBuild="$STYLE_RULES" > "$log" 2>&1; then
     grep -E 'error|warn' "$log" | sort -u | head -n 40 >&2
     return 1
   fi

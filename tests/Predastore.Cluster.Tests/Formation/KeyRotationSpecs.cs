@@ -57,7 +57,6 @@ public sealed class KeyRotationSpecs(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Gate")]
     public async Task Single_server_should_rotate_and_report_a_schedule_that_has_no_effect()
     {
         string[] disks = [_hosts.Data(1), _hosts.Data(2)], repository = ["--repository", _hosts.PathOf("backups")];

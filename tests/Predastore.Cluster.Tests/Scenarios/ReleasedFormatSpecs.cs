@@ -6,17 +6,25 @@ using Xunit.Abstractions;
 namespace Predastore.Cluster.Tests.Scenarios;
 
 /// <summary>A cluster of each released format opens whole. <see cref="GoldenClusterSpecs"/> goes on to use them.</summary>
-[Trait("Tier", "Gate")]
 public sealed class ReleasedFormatSpecs(ITestOutputHelper output)
 {
     // From format 1 on. The test fails until a release is added.
     internal static readonly string[] Archives = ["efac825", "e0f80c2", "8fa66ff", "ccff4c1", "2b855c0", "cd35557"];
 
-    public static TheoryData<uint> Formats => [.. Enumerable.Range(1, (int)FeatureLevels.Max - 1).Select(level => (uint)level)];
+    public static TheoryData<uint> FirstAndLast => [1, FeatureLevels.Max - 1];
+
+    public static TheoryData<uint> Between => [.. Enumerable.Range(2, (int)FeatureLevels.Max - 3).Select(level => (uint)level)];
 
     [Theory]
-    [MemberData(nameof(Formats))]
-    public async Task Cluster_should_open_with_every_object(uint format)
+    [MemberData(nameof(FirstAndLast))]
+    [Trait("Tier", "Gate")]
+    public Task Cluster_of_the_first_or_last_release_should_open_with_every_object(uint format) => OpenAsync(format);
+
+    [Theory]
+    [MemberData(nameof(Between))]
+    public Task Cluster_of_another_release_should_open_with_every_object(uint format) => OpenAsync(format);
+
+    private async Task OpenAsync(uint format)
     {
         // The open upload in these folders gets older every day.
         ClusterShape shape = ClusterShape.ThreeOfFile with { Hocon = "predastore.maintenance.abort-uploads-after = 10000d" };
