@@ -82,7 +82,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         }
     }
 
-    /// <summary>Notes that a client has begun its TLS handshake. It may send a request before the server sees the end of it.</summary>
+    /// <summary>Notes that a client has begun its TLS handshake. It may send a request before the server sees its end.</summary>
     public void BeginHandshake(ConnectionContext context) => Enter(context, Phase.Handshake);
 
     /// <summary>The step of a connection after TLS, or in its place.</summary>
