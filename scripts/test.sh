@@ -6,7 +6,7 @@
 #   scripts/test.sh --long [WORD...]    the long tests whose name contains a word; prints a table
 # The quick tests need no download, and the gate no root. Both have fixed seeds, and wait for anything until it counts as a hang.
 # The other two draw a seed and print it; TEST_SEED names one. Except in the quick tests, a skipped test is a failure.
-# Each project prints its failures when it ends, and all others end before the cluster tests begin.
+# Each project prints its failures when it ends. The cluster tests come last; only the gate lets the simulation go on beside them.
 # TEST_JOBS (default 2): test projects at the same time, beside the simulation.
 # With --full and --long the cluster tests run the native executable. S3D_PROGRAM names another executable, or an s3d.dll.
 # They also build older releases, and fail without their commits. UPGRADE_FROM and UPGRADE_FROM_LEVEL_4 name programs instead.
@@ -64,7 +64,7 @@ esac
 # of the change. Never raise one: a new scenario that does not fit replaces an old one, which moves to the full tier.
 BUDGETS=
 [[ $MODE != gate ]] \
-  || BUDGETS='lint and downloads=270,build with analyzers=270,quick tests and planted bugs=210,scenarios=270,all=900'
+  || BUDGETS='lint and downloads=270,build with analyzers=270,quick tests=210,scenarios=270,all=900'
 
 # Test processes live for seconds: the compiler that works for long-lived ones would take a third of the cores. (The threshold is hexadecimal.)
 export DOTNET_TieredPGO=${DOTNET_TieredPGO:-0} DOTNET_TC_CallCountThreshold=${DOTNET_TC_CallCountThreshold:-100}
@@ -222,7 +222,6 @@ build_releases() {
 
 # Builds the programs of these sources that the cluster tests run.
 build_programs() {
-  [[ $MODE != gate ]] || return 0
   # Akka.NET does not promise to work with Native AOT, so the cluster tests run the program that the packages ship.
   [[ $CONFIGURATION != Release || -n ${S3D_PROGRAM:-} ]] || build_program native "$ROOT/scripts/native.sh"
   if [[ $MODE == long ]]; then
@@ -330,14 +329,29 @@ run_together() {
   wait
 }
 
-run_without_programs() {
+# These take only the time in which the other tests wait.
+start_beside() {
   local project
-  # These take only the time in which the other tests wait.
   for project in ${beside[@]+"${beside[@]}"}; do
     run_project "$project" &
   done
-  (run_together)
+}
+
+# Runs all but the cluster tests, and builds the programs that those need.
+run_with_builds() {
+  ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
+  (
+    start_beside
+    (run_together)
+    wait
+  )
+  if [[ $MODE != long ]] && ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
+    echo "--- after $SECONDS s, all but the cluster tests: $(cat "$RESULTS"/*.rows | count_rows)"
+  fi
+  # The older releases, too.
   wait
+  cat "$RESULTS/releases.log" 2> /dev/null || true
+  name_programs
 }
 
 run_whole_store() {
@@ -353,18 +367,16 @@ run_whole_store() {
 
 run_all() {
   local project started=$SECONDS
-  ((${#alone[@]} == 0)) || (yield_cores "$COMPUTE_NICE" && build_programs) 9>&- &
-  if [[ $MODE == gate ]]; then timed "quick tests and planted bugs" run_without_programs; else (run_without_programs); fi
-  if [[ $MODE != long ]] && ((${#alone[@]} > 0 && ${#together[@]} + ${#beside[@]} > 0)); then
-    echo "--- after $SECONDS s, all but the cluster tests: $(cat "$RESULTS"/*.rows | count_rows)"
+  if [[ $MODE == gate ]]; then
+    start_beside
+    timed "quick tests" run_together
+  else
+    run_with_builds
   fi
-  # The older releases, too.
-  wait
-  cat "$RESULTS/releases.log" 2> /dev/null || true
-  name_programs
   for project in ${alone[@]+"${alone[@]}"}; do
     run_project "$project"
   done
+  wait
   [[ $MODE != full || -n $WORDS ]] || run_whole_store
   stop_progress
   echo "tested in $((SECONDS - started)) s"
