@@ -22,7 +22,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
     // The next request of a working client comes sooner. On a busy machine, it may take a second to prepare a large body.
     private static readonly TimeSpan IdleMax = TimeSpan.FromSeconds(3);
 
-    // The first request comes after a TLS handshake, which takes long on a machine that is busy.
+    // A client that has just connected will send a request, but on a busy machine not at once.
     private static readonly TimeSpan FirstRequestMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -30,6 +30,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
     private readonly HashSet<Connection> _connections = [];
     private volatile bool _closing;
     private int _admitted;
+    private long _lastHandshakeStep;
 
     // Completes when a connection ends. Null unless a client is waiting for that.
     private volatile TaskCompletionSource? _room;
@@ -55,7 +56,7 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
             // Busy clients make room with their next response, and lose nothing by it.
             await room.WaitAsync(Poll, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!room.IsCompleted)
-                End(all => all.Where(IsIdleInCrowd).OrderBy(one => one.IdleSince).Take(EndedForRoomMax));
+                End(all => all.Where(MakesRoom()).OrderBy(one => one.IdleSince).Take(EndedForRoomMax));
         }
     }
 
@@ -144,7 +145,11 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
     {
         Connection connection = context.Features.GetRequiredFeature<Connection>();
         lock (_lock)
+        {
+            bool isHandshakeStep = phase == Phase.Handshake || connection.Phase == Phase.Handshake;
             (connection.Phase, connection.IdleSince) = (phase, time.GetTimestamp());
+            _lastHandshakeStep = isHandshakeStep ? connection.IdleSince : _lastHandshakeStep;
+        }
     }
 
     // Returns how many connections are open.
@@ -165,13 +170,22 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         return open;
     }
 
-    private bool IsIdleInCrowd(Connection connection) => connection is { Requests: 0, Phase: not Phase.Handshake }
-        && time.GetElapsedTime(connection.IdleSince) >= limits.IdleWhenFull * (connection.HasServed ? 1 : 2);
+    // The handshakes of a crowd are slow, but they keep ending. They go only if all have stalled, and nothing else can go.
+    private Func<Connection, bool> MakesRoom()
+    {
+        bool endsHandshakes = _connections.Count >= limits.ConnectionsMax
+            && time.GetElapsedTime(_lastHandshakeStep) >= 2 * limits.IdleWhenFull && !_connections.Any(one => one.IsIdle);
+        return connection => endsHandshakes
+            ? connection.Phase == Phase.Handshake
+            : connection.IsIdle
+                && time.GetElapsedTime(connection.IdleSince) >= limits.IdleWhenFull * (connection.HasServed ? 1 : 2);
+    }
 
     // Over HTTP/2 requests that are under way go on: the client is told to begin no more of them.
     private bool MayEnd(Connection connection) => connection.Requests > 0
         ? connection.IsHttp2
-        : isLast || time.GetElapsedTime(connection.IdleSince) >= (connection.HasServed ? IdleMax : FirstRequestMax);
+        : isLast || (connection.IsIdle
+            && time.GetElapsedTime(connection.IdleSince) >= (connection.HasServed ? IdleMax : FirstRequestMax));
 
     private enum Phase
     {
@@ -188,6 +202,8 @@ internal sealed class OpenConnections(S3Limits limits, TimeProvider time, bool i
         public Phase Phase { get; set; }
 
         public int Requests { get; set; }
+
+        public bool IsIdle => Requests == 0 && Phase != Phase.Handshake;
 
         public bool IsHttp2 { get; set; }
 

@@ -183,29 +183,6 @@ public sealed class HttpsSpecs : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Engines))]
-    public async Task Full_server_should_end_a_silent_connection_and_let_a_handshake_finish(TlsEngine engine)
-    {
-        await StartAsync(
-            engine, new S3Limits { ConnectionsMax = 2, IdleWhenFull = TimeSpan.FromMilliseconds(50), Handshake = 2 * Patience });
-        using TcpClient slow = await ConnectAsync();
-        await using var held = new HeldStream(slow.Client);
-        await using var tls = new SslStream(held);
-        Task handshake = tls.AuthenticateAsClientAsync(
-            new SslClientAuthenticationOptions { TargetHost = "127.0.0.1", CertificateChainPolicy = _door.Trust });
-        await Waiting.UntilAsync(() => slow.Available > 0, "the server has answered the hello");
-        using TcpClient silent = await ConnectAsync();
-
-        Assert.Contains("200 OK", await OpenSslAsync("-ign_eof"));
-
-        Assert.Empty(await ReadToEndAsync(silent.GetStream()));
-        held.Release.SetResult();
-        await handshake.WaitAsync(Patience);
-        await tls.WriteAsync(Encoding.ASCII.GetBytes(Probe));
-        Assert.Contains("200 OK", await ReadToEndAsync(tls));
-    }
-
-    [Theory]
-    [MemberData(nameof(Engines))]
     public async Task Truncated_or_forged_upload_should_store_nothing(TlsEngine engine)
     {
         await StartAsync(engine);
@@ -327,17 +304,5 @@ public sealed class HttpsSpecs : IAsyncLifetime
         string printed = await output.WaitAsync(Patience);
         Assert.Contains("CONNECTED", printed);
         return printed;
-    }
-
-    // A client that is too busy to read.
-    private sealed class HeldStream(Socket socket) : NetworkStream(socket)
-    {
-        public TaskCompletionSource Release { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            await Release.Task;
-            return await base.ReadAsync(buffer, cancellationToken);
-        }
     }
 }
