@@ -60,21 +60,32 @@ internal sealed class InFlightWork(
         foreach (List<BacklogVersion> batch in BatchesOf(byKey.Where(rows => !HasLargeVersion(rows))))
         {
             IDisposable? permit = await AcquireAsync(read.Remote.Batches, 1, TimeSpan.MaxValue).ConfigureAwait(false);
-            await StartDeliveryAsync(read, batch, permit!).ConfigureAwait(false);
+            await StartDeliveryAsync(read, batch, [permit!]).ConfigureAwait(false);
         }
 
-        foreach (List<BacklogVersion> rows in byKey.Where(HasLargeVersion))
+        // Short keys share an offer and an acknowledgement, which cost as much as their data. Only the first waits for its
+        // permits: a batch that needs many at once could wait for ever beside another stream.
+        ILookup<bool, List<BacklogVersion>> large = byKey.Where(HasLargeVersion).ToLookup(IsShort);
+        Permits mebibytes = read.Remote.ShortTransfers;
+        for (var waiting = new Queue<List<BacklogVersion>>(large[true]); waiting.TryDequeue(out List<BacklogVersion>? batch);)
         {
-            // While long transfers hold all permits, the pass continues without its large versions.
-            TimeSpan waitMax = _hasSkippedLarge ? TimeSpan.Zero : LargeWaitMax;
-            long bytes = rows.Sum(row => (long)row.Backlog.Size);
-            (Permits permits, long count) = bytes <= ReplicationLimits.ShortBytesMax
-                ? (read.Remote.ShortTransfers, (Math.Max(bytes - 1, 0) >> 20) + 1)
-                : (read.Remote.LargeTransfers, 1);
-            if (await AcquireAsync(permits, count, waitMax).ConfigureAwait(false) is { } permit)
-                await StartDeliveryAsync(read, rows, permit).ConfigureAwait(false);
-            else
-                _hasSkippedLarge = true;
+            if (await AcquireForLargeAsync(mebibytes, MebibytesOf(batch)).ConfigureAwait(false) is not { } first)
+                continue;
+            List<IDisposable> permits = [first];
+            while (permits.Count < PeerDelivery.ShortAtOnce && waiting.TryPeek(out List<BacklogVersion>? next)
+                && mebibytes.TryTake(MebibytesOf(next)) is { } permit)
+            {
+                permits.Add(permit);
+                batch.AddRange(waiting.Dequeue());
+            }
+
+            await StartDeliveryAsync(read, batch, permits).ConfigureAwait(false);
+        }
+
+        foreach (List<BacklogVersion> rows in large[false])
+        {
+            if (await AcquireForLargeAsync(read.Remote.LargeTransfers, 1).ConfigureAwait(false) is { } permit)
+                await StartDeliveryAsync(read, rows, [permit]).ConfigureAwait(false);
         }
     }
 
@@ -112,6 +123,12 @@ internal sealed class InFlightWork(
     private static bool HasLargeVersion(List<BacklogVersion> rows)
         => rows.Exists(row => row.Version is { } version && PeerTarget.IsLarge(version));
 
+    private static bool IsShort(List<BacklogVersion> rows) => BytesOf(rows) <= ReplicationLimits.ShortBytesMax;
+
+    private static long BytesOf(List<BacklogVersion> rows) => rows.Sum(row => (long)row.Backlog.Size);
+
+    private static long MebibytesOf(List<BacklogVersion> rows) => (Math.Max(BytesOf(rows) - 1, 0) >> 20) + 1;
+
     // A batch ends only between two keys.
     private static IEnumerable<List<BacklogVersion>> BatchesOf(IEnumerable<List<BacklogVersion>> byKey)
     {
@@ -131,6 +148,15 @@ internal sealed class InFlightWork(
             yield return batch;
     }
 
+    // While long transfers hold all permits, the pass continues without its large versions.
+    private async Task<IDisposable?> AcquireForLargeAsync(Permits permits, long count)
+    {
+        IDisposable? permit =
+            await AcquireAsync(permits, count, _hasSkippedLarge ? TimeSpan.Zero : LargeWaitMax).ConfigureAwait(false);
+        _hasSkippedLarge |= permit is null;
+        return permit;
+    }
+
     // Returns null on timeout. Every request of a delivery has a timeout too, so permits are always released.
     private async Task<IDisposable?> AcquireAsync(Permits permits, long count, TimeSpan waitMax)
     {
@@ -144,19 +170,25 @@ internal sealed class InFlightWork(
         }
     }
 
-    private Task StartDeliveryAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
+    private Task StartDeliveryAsync(ReplicationRead read, List<BacklogVersion> rows, List<IDisposable> permits)
     {
-        Task<DeliveryResult> sending = SendAsync(read, rows, permit);
+        Task<DeliveryResult> sending = SendAsync(read, rows, permits);
         (string, ulong)[] entries = [.. rows.Select(row => (row.Backlog.Key, row.Backlog.Last))];
         _operations.Add(new Operation(AcknowledgeAsync(sending), read.View.Head.ReadIndex, entries, sending));
         return RemoveCompletedAsync();
     }
 
-    private async Task<DeliveryResult> SendAsync(ReplicationRead read, List<BacklogVersion> rows, IDisposable permit)
+    private async Task<DeliveryResult> SendAsync(ReplicationRead read, List<BacklogVersion> rows, List<IDisposable> permits)
     {
         ReplicationView view = read.View with { IsYielding = () => schedule.MustYield };
-        using (permit)
+        try
+        {
             return await read.Remote.Target.DeliverAsync(view, rows, _stopping.Token).ConfigureAwait(false);
+        }
+        finally
+        {
+            permits.ForEach(permit => permit.Dispose());
+        }
     }
 
     private async Task AcknowledgeAsync(Task<DeliveryResult> sending)

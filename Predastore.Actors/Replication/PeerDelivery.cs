@@ -20,6 +20,9 @@ internal sealed class PeerDelivery(
     private readonly List<AcknowledgedEntry> _acknowledged = [];
     private PeerMark? _peer;
 
+    /// <summary>The short versions that one delivery sends at the same time.</summary>
+    public static int ShortAtOnce => MachineLimits.Current.Scaled(ConcurrentReads);
+
     public TokenCarrier? Carrier { get; init; }
 
     public async Task<DeliveryResult> RunAsync(IReadOnlyList<BacklogVersion> rows)
@@ -30,17 +33,22 @@ internal sealed class PeerDelivery(
                 .ConfigureAwait(false);
 
         // The target cannot have a version that was just written, so its data goes with the first offer.
-        List<Item> small = items.FindAll(item => item.Row.Version is not { } row || !PeerTarget.IsLarge(row));
-        List<Item> wanted = await OfferAsync(small, item => item.Row.Version?.Inline is not null || IsNew(item.Row))
-            .ConfigureAwait(false);
-        await OfferAsync(wanted, _ => true).ConfigureAwait(false);
+        List<Item> wanted = await OfferAsync(
+            items.FindAll(item => !item.HasParts),
+            item => !item.IsLarge && (item.Row.Version?.Inline is not null || IsNew(item.Row))).ConfigureAwait(false);
+        await OfferAsync(wanted.FindAll(item => !item.IsLarge), _ => true).ConfigureAwait(false);
 
         // The first request goes alone, because it carries the token. Then short versions share their round trips.
-        List<Item> large = [.. items.Except(small)];
+        List<Item> large = [.. wanted.Where(item => item.IsLarge), .. items.Where(item => item.HasParts)];
         bool areShort = large.TrueForAll(item => item.Row.Version.Size <= ReplicationLimits.ShortBytesMax);
-        int atOnce = areShort ? MachineLimits.Current.Scaled(ConcurrentReads) : 1;
-        foreach (Item[] group in large.Take(1).Chunk(1).Concat(large.Skip(1).Chunk(atOnce)))
-            await Task.WhenAll(group.Select(item => IsolateAsync(item.Row, () => SendLargeAsync(item)))).ConfigureAwait(false);
+        int alone = _peer is null ? 1 : 0, atOnce = areShort ? ShortAtOnce : 1;
+        foreach (Item[] group in large.Take(alone).Chunk(1).Concat(large.Skip(alone).Chunk(atOnce)))
+        {
+            await Task.WhenAll(group.Select(
+                item => IsolateAsync(item.Row, () => item.HasParts ? SendPartsAsync(item) : SendWholeAsync(item))))
+                .ConfigureAwait(false);
+        }
+
         return new DeliveryResult(_acknowledged, _peer);
     }
 
@@ -136,7 +144,14 @@ internal sealed class PeerDelivery(
         ? new StoredVersion(store, view.Bucket!, row).AddBodyAsync(item.Offered, cancel)
         : Task.CompletedTask;
 
-    private async Task SendLargeAsync(Item item)
+    private async Task SendWholeAsync(Item item)
+    {
+        var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered };
+        TryAcknowledge(item, await StreamAsync(item.Row.Version, bytes).ConfigureAwait(false));
+    }
+
+    // The target lists the parts that it already has only for an offer of one version.
+    private async Task SendPartsAsync(Item item)
     {
         var offer = new LinkOffer { Head = view.Head, Items = { item.Offered } };
         ReplicationResponse reply = await CallAsync(new() { Offer = offer }, 1, SendAsync).ConfigureAwait(false);
@@ -144,12 +159,6 @@ internal sealed class PeerDelivery(
             return;
         var stored = new StoredVersion(store, view.Bucket!, item.Row.Version);
         var bytes = new ReplicationBytes { Head = view.Head, Item = item.Offered, UploadId = reply.Outcomes[0].UploadId };
-        if (bytes.UploadId.IsEmpty)
-        {
-            TryAcknowledge(item, await StreamAsync(item.Row.Version, bytes).ConfigureAwait(false));
-            return;
-        }
-
         HashSet<uint> uploaded = [.. reply.Parts];
         await foreach (PartRow part in stored.PartsAsync(cancel).ConfigureAwait(false))
         {
@@ -259,5 +268,9 @@ internal sealed class PeerDelivery(
         public BacklogVersion Row => row;
 
         public OfferedVersion Offered => offered;
+
+        public bool IsLarge => row.Version is { } version && PeerTarget.IsLarge(version);
+
+        public bool HasParts => row.Version is { Parts: > 0 };
     }
 }

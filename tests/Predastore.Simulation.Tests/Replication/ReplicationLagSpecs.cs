@@ -42,13 +42,23 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
             () => Assert.Equal(0, slow.Exchanges));
     }
 
-    private Measured Run(int heartbeatDelayMs = 0, bool checksRollback = true, int storeStepMs = 20)
+    [Fact]
+    [Trait("Tier", "Full")]
+    public void Versions_with_requests_of_their_own_should_share_their_offers()
+    {
+        Measured large = Run(objectBytes: ReplicationLimits.SmallBytesMax + 1);
+
+        Assert.InRange(large.Offers, 1, large.LagsMs.Length / 4);
+        Assert.Equal((large.Batches, large.Batches), (large.Offers, large.TargetCommits));
+    }
+
+    private Measured Run(int heartbeatDelayMs = 0, bool checksRollback = true, int storeStepMs = 20, int objectBytes = 0)
     {
         var measured = new Measured();
         SeedRunner.Run(() =>
         {
             using var clusters = new SteadyWrites(heartbeatDelayMs, checksRollback, storeStepMs);
-            measured = clusters.Measure();
+            measured = clusters.Measure(new byte[objectBytes]);
         });
         output.WriteLine($"check {checksRollback}: median {measured.LagMs(50)} ms, p99 {measured.LagMs(99)} ms, {measured}");
         return measured;
@@ -89,7 +99,7 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
         private readonly Measured _measured = new();
         private SimNode? _leader;
 
-        public Measured Measure()
+        public Measured Measure(byte[] body)
         {
             Start();
             for (int write = 0; write < Writes; write++)
@@ -100,7 +110,7 @@ public sealed class ReplicationLagSpecs(ITestOutputHelper output)
                     Bucket = Bucket,
                     Version = new VersionRow { Key = key, Etag = "e", Owner = SimClient.Owner },
                 };
-                East.Must(East.Bytes.With(put, East.Rows.Bucket(Bucket)!, []));
+                East.Must(East.Bytes.With(put, East.Rows.Bucket(Bucket)!, body));
                 if (write >= WarmUpWrites)
                     _writtenAt[key] = World.Clock.Now;
                 World.Run(WriteIntervalMs);
